@@ -91,7 +91,7 @@ test-mongo: ## all tests with replica sets, the test world's and real ones; MONG
 	@deploy/bootstrap/configure debug
 	@$(NINJA) -C build/debug integration
 	@NOCTUA_MONGO=all deploy/bootstrap/servers mongodb mongosh -- $(PYTEST) \
-	    tests/integration/test_mongo_*.py tests/integration/test_world_mongo.py -n 2
+	    tests/integration/mongo/test_mongo_*.py tests/integration/world/test_world_mongo.py -n 2
 
 test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clusters, on a real control plane
 	@deploy/bootstrap/install test-real

@@ -82,7 +82,7 @@ noctuad_test_points = executable(
 )
 
 # For tests only: the version after this one, which has a feature level more and a rule that holds from
-# there (tests/integration/test_upgrade.py). Its core and codec stand before those that it shares.
+# there (tests/integration/group/test_upgrade.py). Its core and codec stand before those that it shares.
 executable(
   'noctuad-next',
   noctuad_process_sources,

@@ -7,7 +7,9 @@ from pathlib import Path
 
 import pytest
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "support"))
+HERE = Path(__file__).resolve().parent
+# Tests use each other's helpers, also across the folders.
+sys.path[:0] = map(str, [HERE.parent / "support", *sorted({path.parent for path in HERE.glob("*/test_*.py")})])
 
 import disks  # noqa: E402
 import name_servers  # noqa: E402

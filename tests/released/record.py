@@ -14,7 +14,8 @@ from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-sys.path[:0] = [str(HERE.parent / "support"), str(HERE.parent / "integration")]
+INTEGRATION = HERE.parent / "integration"
+sys.path[:0] = map(str, [HERE.parent / "support", INTEGRATION, *sorted(INTEGRATION.glob("[a-z]*/"))])
 
 import mongod  # noqa: E402
 import noctua  # noqa: E402

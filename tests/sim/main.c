@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
-#include "month.h"
+#include "kinds/month.h"
 #include "pairs.h"
 #include "rerun.h"
 #include "shrink.h"

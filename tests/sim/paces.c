@@ -5,8 +5,8 @@
 
 #include "base/text.h"
 #include "explain/documents.h"
-#include "parts.h"
-#include "truth.h"
+#include "judge/truth.h"
+#include "machine/parts.h"
 #include "world.h"
 
 #define HOME 0

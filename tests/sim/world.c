@@ -8,12 +8,12 @@
 
 #include "base/text.h"
 #include "driver/latch.h"
-#include "month.h"
-#include "parts.h"
+#include "kinds/month.h"
+#include "machine/parts.h"
+#include "machine/transport.h"
 #include "replica_private.h"
 #include "rerun.h"
-#include "set.h"
-#include "transport.h"
+#include "set/set.h"
 
 #define HEALING_US (10 * SIM_SECOND) /* a round of people */
 #define HEALING_ROUNDS 33

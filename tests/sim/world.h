@@ -2,28 +2,28 @@
 #ifndef SIM_WORLD_H
 #define SIM_WORLD_H
 
-#include "clusters.h"
+#include "outside/clusters.h"
 #include "core/command.h"
 #include "core/spec.h"
-#include "judge.h"
-#include "judge_users.h"
-#include "last_failure.h"
-#include "loss.h"
-#include "name_servers.h"
-#include "night.h"
-#include "node.h"
-#include "pages.h"
+#include "judge/judge.h"
+#include "judge/users.h"
+#include "judge/last_failure.h"
+#include "kinds/loss.h"
+#include "judge/name_servers.h"
+#include "nights/night.h"
+#include "machine/node.h"
+#include "judge/pages.h"
 #include "probe/engine.h"
-#include "queue.h"
-#include "random_rule.h"
-#include "ready.h"
+#include "machine/queue.h"
+#include "nights/random_rule.h"
+#include "kinds/ready.h"
 #include "paces.h"
-#include "runbooks.h"
-#include "score.h"
-#include "store.h"
-#include "story.h"
-#include "target.h"
-#include "truth.h"
+#include "outside/runbooks.h"
+#include "nights/score.h"
+#include "outside/store.h"
+#include "kinds/story.h"
+#include "outside/target.h"
+#include "judge/truth.h"
 #include "world_features.h"
 
 #define WORLD_CLUSTER SIM_CLUSTER
@@ -396,14 +396,14 @@ void old_records_draw(struct sim *sim);
 void old_records_run(struct sim *sim);
 /* An automatic repair has just been committed. */
 void old_records_at_repair(struct sim *sim);
-/* judge_repairs.c: the service's automatic repairs since then; when the last one began, 0: never */
+/* judge/repairs.c: the service's automatic repairs since then; when the last one began, 0: never */
 uint32_t judge_repairs_since(const struct sim *sim, uint32_t service, uint64_t since_us);
 uint64_t judge_last_repair_us(const struct sim *sim, uint32_t service);
 
 /* world_spec.c: the caller frees it */
 struct spec *world_make_spec(struct sim *sim, uint32_t feature_level);
 
-/* set_world.c: whether this world has a replica set, and what it is like */
+/* set/world.c: whether this world has a replica set, and what it is like */
 void set_draw(struct sim *sim);
 void set_begin(struct sim *sim);
 void set_fill_spec(const struct sim *sim, struct spec_mongo *ret);
@@ -459,7 +459,7 @@ void pollers_begin(struct sim *sim);
 void people_ask(struct sim_node *node, enum people_wish wish, bool tidies, struct command *command,
                 struct spec *spec);
 
-/* judge_words.c: inside a node that has just paged about the service */
+/* judge/words.c: inside a node that has just paged about the service */
 void judge_reasons(struct sim_node *node, const char *service);
 
 /* members.c */

@@ -1,5 +1,5 @@
 """The driver of dynamic updates in its tool (route53_tool.py), against a real name server. The files
-tests/integration/test_rfc2136_driver*.py share these helpers."""
+tests/integration/dns/test_rfc2136_driver*.py share these helpers."""
 
 import contextlib
 import socket

@@ -1,5 +1,5 @@
 """The Route 53 driver in its tool (tests/unit/driver/route53_tool.c), and the fixtures that run the tool
-against noctua-world. The files tests/integration/test_route53_*.py share them."""
+against noctua-world. The files tests/integration/dns/test_route53_*.py share them."""
 
 import itertools
 import json

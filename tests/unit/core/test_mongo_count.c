@@ -1,6 +1,6 @@
 /* Votes and majority writes, and what follows from them at feature level 3: delayed voters, the w:1
  * write, the old side. Real servers judge the same counts in
- * tests/integration/test_mongo_counts.py. */
+ * tests/integration/mongo/test_mongo_counts.py. */
 #include "core/mongo_login.h"
 #include "core/mongo_count.h"
 #include "mongo_test.h"

@@ -1,5 +1,5 @@
 /* Requests of `public_url` at chosen addresses, over plain HTTP. The server listens on 127.0.0.1
- * alone, so other addresses of loopback refuse. tests/integration/test_public_url.py has the
+ * alone, so other addresses of loopback refuse. tests/integration/checks/test_public_url.py has the
  * certificates and the names. */
 #include "driver/url_request.h"
 

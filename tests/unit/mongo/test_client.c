@@ -1,5 +1,5 @@
 /* Questions that hang, that are refused, and that are given up: what libmongoc does with a real
- * server is in tests/integration/test_mongo_watch.py. */
+ * server is in tests/integration/mongo/test_mongo_watch.py. */
 #include <arpa/inet.h>
 #include <pthread.h>
 #include <stdio.h>

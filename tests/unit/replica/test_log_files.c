@@ -1,5 +1,5 @@
 /* What a crash or damage leaves of libraft's files: first by their names alone, then with a node.
- * tests/integration/test_crashes.py crashes real processes, but rarely gets these shapes. */
+ * tests/integration/disks/test_crashes.py crashes real processes, but rarely gets these shapes. */
 #include <dirent.h>
 #include <fcntl.h>
 #include <glob.h>

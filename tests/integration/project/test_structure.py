@@ -1,0 +1,241 @@
+"""Left may not include right: what each module's include path shows, and what core touches."""
+
+import collections
+import json
+import re
+import runpy
+import shlex
+import subprocess
+from pathlib import Path
+
+import noctua
+import pytest
+
+# module: the modules that it may use besides base and core (docs/internals/architecture.md)
+USES = {
+    "codec": set(),
+    "config": {"codec"},
+    "program": set(),
+    "poller": set(),
+    "net": {"codec"},
+    "mongo": {"config", "net"},
+    "http": set(),
+    "replica": {"codec", "net"},
+    "probe": {"config", "net", "mongo", "http", "aws", "explain", "poller"},
+    "notify": {"codec", "config", "net", "http", "replica", "explain", "poller"},
+    "aws": {"config", "http"},
+    "driver": {"config", "net", "mongo", "http", "aws"},
+    "executor": {"codec", "config", "mongo", "http", "aws", "driver", "program", "poller"},
+    "watch": {"config", "mongo", "net", "http", "aws", "driver", "explain", "poller"},
+    "explain": {"codec", "config"},
+    "handover": {"codec", "config", "net", "replica", "explain"},
+    "endpoints": {"codec", "config", "net", "replica", "explain"},
+    "operators": {"codec", "config", "net", "explain", "handover"},
+}
+LEFT = {"base": set(), "core": {"base"}, **{module: uses | {"base", "core"} for module, uses in USES.items()}}
+
+CORE_MAY_INCLUDE = {"assert.h", "stdbool.h", "stddef.h", "stdint.h", "string.h"}
+
+
+def shown_modules(command):
+    """Modules whose headers an include path of this compile command shows."""
+    found = set()
+    for word in shlex.split(command):
+        match = re.search(r"-I.*coordinator/(\w+)(?:/\w+)?/include$", word)
+        if match:
+            found.add(match.group(1))
+    return found
+
+
+@pytest.mark.parametrize("module", LEFT)
+def test_include_path_shows_only_what_is_left(module):
+    commands = json.loads((noctua.BUILD / "compile_commands.json").read_text())
+    seen = 0
+    for entry in commands:
+        path = (Path(entry["directory"]) / entry["file"]).resolve()
+        if not entry["output"].startswith(f"coordinator/{module}/"):
+            continue
+        seen += 1
+        extra = shown_modules(entry["command"]) - LEFT[module] - {module}
+        assert not extra, f"{path.name} could include {sorted(extra)}"
+    assert seen > 0
+
+
+FLOORS = ["words", "judge", "ready", "concerns", "documents"]  # of explain/, from the bottom
+
+
+@pytest.mark.parametrize("floor", FLOORS)
+def test_no_floor_of_explain_calls_upwards(floor):
+    def symbols(name, option):
+        library = noctua.BUILD / f"coordinator/explain/libexplain_{name}.a"
+        listed = subprocess.run(["nm", "-g", "-j", option, library], capture_output=True, text=True, check=True)
+        return set(listed.stdout.split())
+
+    above = set().union(*(symbols(name, "--defined-only") for name in FLOORS[FLOORS.index(floor) + 1:]))
+    used = symbols(floor, "--undefined-only")
+    assert used and not used & above
+
+
+def test_only_the_command_line_calls_setup():
+    including = {str(path) for path, text in product_code().items() if '#include "setup/' in text}
+    assert {path for path in including if "/setup/" not in path} == {"coordinator/main/main.c"}
+
+
+def test_the_next_version_has_every_file_that_names_its_level():
+    """The other files are compiled once, for both versions."""
+    commands = json.loads((noctua.BUILD / "compile_commands.json").read_text())
+    of_next = {(Path(entry["directory"]) / entry["file"]).resolve()
+               for entry in commands if "-DNOCTUA_NEXT" in entry["command"]}
+    named = {path for path in (noctua.ROOT / "coordinator").rglob("*.c")
+             if re.search("FEATURE_LEVEL_NEWEST|NOCTUA_NEXT", path.read_text())}
+    assert named
+    assert named <= of_next
+
+
+def test_core_touches_nothing_outside():
+    for path in (noctua.ROOT / "coordinator" / "core").rglob("*.[ch]"):
+        for line in path.read_text().splitlines():
+            match = re.match(r'\s*#\s*include\s+<([^>]+)>', line)
+            assert not match or match.group(1) in CORE_MAY_INCLUDE, f"{path.name}: {line}"
+            code = re.sub(r'/\*.*|^\s*\*.*|"[^"]*"', "", line)
+            called = re.search(
+                r"\b(malloc|calloc|realloc|free|time|clock_gettime|rand|random|printf)\s*\(", code
+            )
+            assert not called, f"{path.name}: {line}"
+            assert not re.search(r"\b(float|double)\b", code), f"{path.name}: {line}"
+
+
+def test_messages_take_their_commands_from_the_table():
+    """A command that a message names is a row of base/advice.def, which a test types. Between
+    backticks it is documentation; usage and completion are made from the commands themselves."""
+    itself = {"advice.c", "completion.c", "help.c", "reference.c", "parse.c"}
+    files = [p for part in ("coordinator", "client") for p in (noctua.ROOT / part).rglob("*.c")]
+    assert len(files) > 100
+    for path in files:
+        code = re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
+        for text in re.findall(r'"((?:[^"\\\n]|\\.)*)"', code):
+            named = re.search(r"(?<![`(])noctuactl (?!is )[a-z]", text)
+            assert path.name in itself or not named, f"{path.name}: {text}"
+
+
+def product_code():
+    """The product's sources without their comments, by path from the root."""
+    return {path.relative_to(noctua.ROOT): re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
+            for part in ("coordinator", "client", "proto") for path in (noctua.ROOT / part).rglob("*")
+            if path.suffix in (".c", ".h", ".def", ".proto", ".build")}
+
+
+def test_no_feature_level_is_compared_with_a_number():
+    """A number doesn't say which rule is meant. Name the rule in core/features.def, and ask state_has or level_has."""
+    level, compares = r"\b(?:\w+_)?level\b", r"\s*(?:[<>]=?|[=!]=)\s*"
+    forms = [rf"{level}\)*{compares}\(*\d",
+             rf"{level}\)*{compares}\([^;?]*\?\s*\d",
+             rf"\b\d+[uU]?{compares}\(*(?:\w+(?:\([^()]*\))?(?:->|\.))*{level}",
+             r"\b(?:state_has|level_has|level_adds)\((?:[^(),]|\([^()]*\))*,\s*\d"]
+    found = [f"{path}: {match[0]}" for path, text in product_code().items()
+             for match in re.finditer("|".join(forms), text)]
+    assert not found, "\n".join(found)
+
+
+def test_a_kind_of_zone_stays_in_its_folder():
+    """Outside the drivers, only the files that the manual lists name it. So the executor doesn't, and
+    neither does the code that all zones share. aws/ and the table of partitions are left out: they know the address
+    of each AWS service."""
+    table = Path("coordinator/core/include/core/target_kinds.def")
+    kinds = re.findall(r"^X\(\d+, \w+, (\w+),.*, ZONE,", (noctua.ROOT / table).read_text(), re.M)
+    manual = (noctua.ROOT / "docs/internals/architecture.md").read_text()
+    section = manual.split("## Adding a kind of target")[1].split("\n## ")[0]
+    listed = [Path(name if name.startswith("proto/") else f"coordinator/{name}")
+              for name in re.findall(r"^\| `(\S+)` \|", section, re.M)]
+    assert kinds
+    assert 0 < len(listed) <= 5
+    assert all((noctua.ROOT / path).exists() for path in listed)
+    for kind in kinds:
+        name = re.compile(rf"\bKIND_{kind}\b|\b{kind}_\w|struct {kind}\b|\b{kind}(/\w+)?\.h\b", re.I)
+        naming = [path for path, text in product_code().items() if name.search(text)]
+        assert any(path.parent.name == kind for path in naming)
+        for path in naming:
+            of_a_driver = path.parts[1] == "driver" and not any(part.startswith("zone") for part in path.parts)
+            of_aws = path.parts[1] == "aws" or path.name == "aws_partition.h"
+            assert of_a_driver or of_aws or path in listed, f"{path} names {kind}"
+
+
+def test_a_kind_of_capacity_stays_in_its_folder():
+    """Outside its folder, the code of at most four files names it (docs/internals/architecture.md)."""
+    table = (noctua.ROOT / "coordinator/core/include/core/target_kinds.def").read_text()
+    kinds = re.findall(r"^X\(\d+, \w+, (\w+),", re.sub(r"#ifndef.*?#endif", "", table, flags=re.S), re.M)
+    assert len(kinds) >= 3
+    code = product_code()
+    for kind in kinds:
+        name = re.compile(rf"""\bKIND_{kind.upper()}\b|\b{kind}_\w|\w_{kind}\b|["']{kind}["']|\b{kind}/\w+\.[ch]\b""")
+        outside = [str(path) for path, text in code.items() if path.parent.name != kind and name.search(text)]
+        assert 0 < len(outside) <= 4, (kind, outside)
+
+
+def test_every_mutant_applies(monkeypatch):
+    """`make mutants` is run by hand: code that changes takes its deliberate bugs along."""
+    monkeypatch.syspath_prepend(noctua.ROOT / "tests" / "sim" / "bugs")
+    mutants = runpy.run_path(str(noctua.ROOT / "tests" / "sim" / "bugs" / "mutant_table.py"))["MUTANTS"]
+    assert len(mutants) > 80
+    gone = [(name, path, old) for name, mutant in mutants.items() for path, old, _ in mutant.edits
+            if old not in (noctua.ROOT / path).read_text()]
+    assert not gone, gone
+
+
+def test_the_chart_has_the_version_of_the_product():
+    version = re.search(r"^ *version: '(.*)',$", (noctua.ROOT / "meson.build").read_text(), re.M).group(1)
+    chart = (noctua.ROOT / "deploy" / "helm" / "noctua" / "Chart.yaml").read_text()
+    assert re.findall(r"^(?:version|appVersion): (.*)$", chart, re.M) == [version, version]
+
+
+def test_the_web_page_names_every_kind_of_step():
+    table = (noctua.ROOT / "coordinator/core/include/core/steps.def").read_text()
+    page = (noctua.ROOT / "coordinator/endpoints/page/operation.js").read_text()
+    kinds = re.findall(r'^X\(\d+, \w+, "(\w+)"', table, re.M)
+    titled = re.findall(r'^    (\w+): "', page, re.M)
+    assert len(kinds) > 10 and [kind for kind in kinds if kind not in titled] == []
+
+
+def test_stored_messages_are_read_through_the_ports_filter():
+    """The state and the nodes' reports are too large to copy for the HTTP port, but their messages may quote other
+    systems (explain/open_facts.h). So each read of such a message is counted here. The first three files are the
+    filter, and the port shows nothing that the others make of a message. ending.c reads a move's `cause`,
+    which is a number of core/reasons.def."""
+    allowed = {"open_facts.c": 4, "withheld.c": 6, "history.c": 9, "explain.c": 2, "outage_news.c": 5,
+               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "programs.c": 1, "group.c": 1, "ending.c": 1}
+    found = collections.Counter()
+    for path in (p for module in ("explain", "endpoints") for p in (noctua.ROOT / "coordinator" / module).rglob("*.c")):
+        code = re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
+        found[path.name] += len(re.findall(
+            r"(?:->|\.)(?:detail|cause|held_error|unserved|certificate_trouble)\b(?!\[0\]| [!=]=)", code))
+    assert +found == allowed, "use DETAIL_OF or DETAIL_OF_RUN"
+    headers = "".join(path.read_text() for path in (noctua.ROOT / "coordinator/core/include/core").glob("*.h"))
+    members = set(re.findall(r"^    char (?:.*, )?(\w+)\[REASON_SIZE\];", headers, re.M))
+    # `words` is only in the leader's readings, `reason` is a person's, and `plan` holds the names of steps.
+    assert members == {"detail", "cause", "held_error", "unserved", "words", "reason", "plan",
+                       "certificate_trouble"}, "count the new one"
+
+
+def test_the_product_still_writes_the_phrases_that_the_port_shows():
+    """The port withholds a reworded message, and an operator then misses its cause. So all words of each phrase must
+    be in the product's strings, and a phrase must not have gained other words in front."""
+    def strings(text):
+        found = re.findall(r'''/\*.*?\*/|'(?:[^'\\]|\\.)'|((?:"(?:[^"\\\n]|\\.)*"\s*)+)''', text, re.S)
+        return [re.sub(r'"\s+"', "", string.strip())[1:-1] for string in found if string]
+
+    def is_written(phrase):
+        first, *others = (words.strip(" :,;()") for words in re.split(r"[#~!@&*^]", phrase))
+        start = r"(?:^|%[-.*\d]*\w+|[:;])[ :,;()]*"
+        return all(words in source for words in others) and re.search(start + re.escape(first), source, re.M)
+
+    source = "\n".join(s for path in (noctua.ROOT / "coordinator").rglob("*.[ch]") for s in strings(path.read_text()))
+    table = (noctua.ROOT / "coordinator/explain/words/own_words.def").read_text()
+    phrases = strings(table.split("/* How libcurl")[0])
+    assert len(phrases) > 100 and [phrase for phrase in phrases if not is_written(phrase)] == []
+
+    libraries = subprocess.run(["ldd", noctua.NOCTUAD], capture_output=True, text=True, check=True).stdout
+    libcurl = Path(re.search(r"libcurl\S* => (\S+)", libraries)[1]).read_bytes().decode("latin-1")
+    always, _, sometimes = table.split("/* How libcurl")[1].partition("/* Each version of libcurl")
+    for phrase in strings(f"/*{always}"):
+        assert phrase in libcurl or f"%s {phrase.partition(' ')[2]} after" in libcurl, phrase
+    assert any(phrase in libcurl for phrase in strings(f"/*{sometimes}"))

@@ -1,0 +1,332 @@
+/* Invariant 9, by the judge's own book of automatic moves and committed time. */
+#include <string.h>
+
+#include "core/policy.h"
+#include "core/promise.h"
+#include "private.h"
+
+#define FALSE_ALARMS 5 /* so many within FALSE_ALARMS_MS make a window longer */
+#define FALSE_ALARMS_MS UINT64_C(1800000)
+#define LONGER 4
+#define FRUITLESS_MS UINT64_C(3600000) /* two fruitless cut-overs within it bound the next */
+#define FRUITLESS_BOUND "fruitless cut-overs are bounded (9)"
+
+bool judged_is_of_cut_over(enum step_kind kind) {
+    return kind == STEP_LEASE || kind == STEP_PREFER || kind == STEP_PROMOTE ||
+           kind == STEP_FORCE || kind == STEP_BEFORE_SWITCH || kind == STEP_SWITCH;
+}
+
+bool judged_has_cut_over(const struct execution *execution) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (judged_is_of_cut_over(step->kind) && step->start_index != 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_sent_promotion(const struct execution *execution) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (judged_is_of_cut_over(step->kind) && step->attempts > 0 &&
+            step->phase != STEP_REFUSED) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool judged_may_have_promoted(const struct service *service) {
+    return service->half_moved || service->promoted_away || has_sent_promotion(&service->execution);
+}
+
+/* At feature level 1, people's moves start `cooldown` too. */
+bool judged_is_cooling(const struct judged *judged, const struct state *state, uint32_t s) {
+    const struct judged_pace *pace = &judged->services[s].pace;
+    uint64_t end_ms = state->feature_level < 2 ? pace->end_ms : pace->cooled_ms;
+    bool untimed = state->feature_level < 2 && pace->end_untimed;
+    end_ms = pace->only_raises ? state->time_ms : end_ms;
+    return untimed ||
+           (end_ms != 0 && state->time_ms < end_ms + state->spec.services[s].policy.cooldown_ms);
+}
+
+static uint32_t count_within(const uint64_t times_ms[MOVE_END_KEPT_MAX], uint64_t window_ms,
+                             const struct state *state) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < MOVE_END_KEPT_MAX; i++) {
+        count += times_ms[i] != 0 && times_ms[i] + window_ms > state->time_ms;
+    }
+    return count;
+}
+
+bool judged_has_used_moves(const struct judged *judged, const struct state *state, uint32_t s) {
+    const struct spec_policy *policy = &state->spec.services[s].policy;
+    return count_within(judged->services[s].pace.counted_ms, policy->max_moves_window_ms, state) >=
+           policy->max_moves;
+}
+
+uint64_t judged_window_ms(const struct judged *judged, const struct state *state, uint32_t s) {
+    uint64_t confirm_ms = state->spec.services[s].policy.confirm_ms;
+    uint32_t count = count_within(judged->services[s].pace.false_alarms_ms, FALSE_ALARMS_MS, state);
+    return count >= FALSE_ALARMS ? LONGER * confirm_ms : confirm_ms;
+}
+
+static bool were_fruitless(const struct judged_pace *pace, const struct state *state) {
+    return pace->fruitless_ms[1] != 0 && state->time_ms < pace->fruitless_ms[1] + FRUITLESS_MS;
+}
+
+/* The bound yields if the users' region has since been dead for four times `confirm`. An open
+ * suspicion shows since when it has been failing. */
+bool judged_is_bounded(const struct judged *judged, const struct state *state, uint32_t s) {
+    const struct judged_service *kept = &judged->services[s];
+    const struct suspect *suspect = &state->services[s].suspect;
+    uint64_t since_ms = kept->pace.fruitless_ms[0];
+    since_ms = suspect->open && suspect->since_ms > since_ms ? suspect->since_ms : since_ms;
+    return were_fruitless(&kept->pace, state) &&
+           (kept->voted_down_us[kept->move.users] == 0 ||
+            state->time_ms < since_ms + LONGER * state->spec.services[s].policy.confirm_ms);
+}
+
+/* The move out of a dead region that hasn't answered since the users arrived is exempt, but not
+ * twice in a row. Only the leader's rule knows whether the region has answered. */
+static bool may_be_exempt(const struct sim *sim, uint32_t s) {
+    const struct judged_service *kept = &sim->judged->services[s];
+    return kept->voted_down_us[kept->move.active] != 0 && !kept->pace.was_exempt &&
+           (!kept->pace.has_answered || sim->options.has_random_rule);
+}
+
+/* A turn belongs to the move whose place it takes. At feature level 4, a second redirection is a
+ * new move for `max_moves`. */
+void judge_pace(struct sim *sim, const struct state *state, uint32_t s) {
+    struct judged_pace *pace = &sim->judged->services[s].pace;
+    const struct execution *execution = &state->services[s].execution;
+    bool is_turn = judged_is_turn(execution);
+    bool redirects_again =
+        !execution->is_ruled && execution->turn == TURN_REDIRECT && pace->is_redirection;
+    if (execution->turn != TURN_UNDO && judged_is_bounded(sim->judged, state, s)) {
+        sim_broken(sim, FRUITLESS_BOUND, "svc%u tries %s after two of them", s + 1,
+                   world_regions[execution->to]);
+    }
+    if (!is_turn) {
+        pace->is_exempt = execution->is_ruled && may_be_exempt(sim, s) &&
+                          (judged_is_cooling(sim->judged, state, s) ||
+                           judged_has_used_moves(sim->judged, state, s));
+    }
+    if (pace->is_exempt) {
+        return;
+    }
+    if (!is_turn && judged_is_cooling(sim->judged, state, s)) {
+        sim_broken(sim, "cooldown (9)", "svc%u was decided too soon after its last move", s + 1);
+    }
+    if ((!is_turn || redirects_again) && judged_has_used_moves(sim->judged, state, s)) {
+        sim_broken(sim, "moves a window (9)", "svc%u has made as many as `max_moves` allows",
+                   s + 1);
+    }
+}
+
+static uint64_t now_ms(const struct state *state) {
+    return state->time_ms > 0 ? state->time_ms : 1;
+}
+
+static void count_move(struct judged_pace *pace, const struct state *state) {
+    pace->counted_ms[pace->count++ % MOVE_END_KEPT_MAX] = now_ms(state);
+}
+
+/* A window for `down` that an opinion closes was a false alarm. */
+static void note_window(struct judged_pace *pace, const struct state *state, uint32_t s,
+                        const struct command *command) {
+    const struct suspect *suspect = &state->services[s].suspect;
+    bool by_votes =
+        command == NULL || command->kind == COMMAND_OPINION || command->kind == COMMAND_EXPIRE;
+    if (pace->is_suspected && !suspect->open && by_votes) {
+        pace->false_alarms_ms[pace->false_alarm_count++ % MOVE_END_KEPT_MAX] = now_ms(state);
+    }
+    pace->is_suspected = suspect->open && !suspect->of_errors;
+}
+
+/* Below feature level 4, a move counts and starts `cooldown` at its end. */
+static void note_old_move(struct judged_pace *pace, const struct state *state,
+                          const struct execution *execution, bool has_ended) {
+    if (has_ended && !execution->withdrawn) {
+        /* By the clocks at DECIDE or since; a person's move may end long after the last TICK. */
+        pace->end_untimed = !execution->automatic && state->tick_index < execution->decide_index;
+        pace->end_ms = state->time_ms;
+        if (execution->automatic) {
+            count_move(pace, state);
+            pace->cooled_ms = state->time_ms;
+        }
+    } else if (pace->end_untimed && state->tick_index == state->applied_index) {
+        pace->end_untimed = false;
+        pace->end_ms = state->time_ms;
+    }
+}
+
+/* At feature level 4, a move counts when its cut-over begins. Once users have been moved, each
+ * further change of records or latch starts `cooldown` anew. That includes a change that is sent
+ * again within one attempt, because Route 53 has forgotten it. */
+static void note_level4_move(struct judged_pace *pace, const struct state *state,
+                             const struct service *service, bool has_ended) {
+    const struct execution *execution = &service->execution;
+    bool has_cut_over = false;
+    bool has_moved_users = false;
+    bool has_changed = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool is_taken = step->phase == STEP_ACCEPTED || step->phase == STEP_DONE;
+        has_cut_over = has_cut_over || (judged_is_of_cut_over(step->kind) && judged_is_begun(step));
+        uint64_t change = 0;
+        if (step->kind == STEP_DNS && is_taken) {
+            has_moved_users |= judged_moves_users(service, step);
+            change = judged_mix(JUDGED_HASH_START, step->change_id, strlen(step->change_id)) +
+                     step->phase;
+            has_changed |= change != pace->changes[i];
+        }
+        pace->changes[i] = change;
+    }
+    if (pace->is_automatic && has_cut_over && !pace->is_counted) {
+        pace->is_counted = true;
+        count_move(pace, state);
+    }
+    bool redirects = has_moved_users && has_changed;
+    if (pace->may_cool && (redirects || (has_ended && !execution->withdrawn))) {
+        pace->cooled_ms = state->time_ms;
+    }
+}
+
+/* From feature level 5 on, an automatic move counts, and starts `cooldown`, when it moves the
+ * users.
+ */
+void judge_pace_arrival(struct sim *sim, const struct state *state, uint32_t s) {
+    struct judged_pace *pace = &sim->judged->services[s].pace;
+    pace->arrived_us = sim->now_us;
+    pace->has_answered = pace->may_be_fruitless = false;
+    if (!pace->is_ruled) {
+        return;
+    }
+    pace->was_exempt = pace->is_automatic && pace->is_exempt;
+    if (pace->is_automatic) {
+        pace->cooled_ms = now_ms(state);
+    }
+    if (pace->is_automatic && !pace->is_exempt) {
+        count_move(pace, state);
+    }
+}
+
+/* Users have arrived when the records are in sync, or Route 53 has had the time to follow the
+ * latch. Votes from just after the arrival may rest on earlier probes. */
+void judge_pace_answer(struct sim *sim, const struct state *state, uint32_t s) {
+    struct judged_pace *pace = &sim->judged->services[s].pace;
+    const struct execution *execution = &state->services[s].execution;
+    uint64_t seen_us = 2 * truth_notice_us(sim, state, s);
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        if (step_is_latch(step) && step->attempts > 0) {
+            seen_us += LATCH_FOLLOWS_MS * SIM_MS;
+        } else if (step->kind == STEP_DNS && step->phase == STEP_ACCEPTED) {
+            pace->arrived_us = sim->now_us;
+        }
+    }
+    pace->has_answered |=
+        sim->now_us - pace->arrived_us > seen_us && truth_observed_us(sim, NONE_INDEX) > seen_us;
+}
+
+static void note_fruitless(struct judged_pace *pace, const struct state *state) {
+    pace->fruitless_ms[1] = pace->fruitless_ms[0];
+    pace->fruitless_ms[0] = now_ms(state);
+    pace->may_be_fruitless = false;
+}
+
+static bool only_awaits_lease(const struct execution *execution) {
+    struct execution rest = *execution;
+    for (uint32_t i = 0; i < rest.step_count; i++) {
+        if (rest.steps[i].kind == STEP_LEASE && rest.steps[i].phase != STEP_DONE) {
+            rest.steps[i] = (struct step){.kind = STEP_LEASE};
+        }
+    }
+    return !judged_has_cut_over(&rest);
+}
+
+/* A cut-over that a person has cancelled isn't fruitless, but it starts `cooldown`. */
+static void note_cut_over(struct judged_pace *pace, const struct state *state,
+                          const struct execution *execution, uint32_t users) {
+    bool has_succeeded = execution->result == RESULT_DONE || execution->result == RESULT_RELEASED;
+    if (pace->is_automatic && execution->to != users && execution->cancelled &&
+        !execution->withdrawn && !execution_is_open(execution)) {
+        pace->cooled_ms = now_ms(state);
+    }
+    pace->may_be_fruitless = !only_awaits_lease(execution) && execution->to != users &&
+                             !has_succeeded && (!execution->cancelled || execution->withdrawn);
+    if (pace->may_be_fruitless && !execution_is_open(execution)) {
+        note_fruitless(pace, state);
+    }
+}
+
+/* Another execution has come, perhaps in the place of an open one. */
+static void note_next(struct judged_pace *pace, const struct state *state,
+                      const struct execution *execution) {
+    bool was_old_move = pace->is_open && pace->is_automatic && !pace->has_stages;
+    if (was_old_move) {
+        pace->end_ms = state->time_ms;
+        count_move(pace, state);
+        pace->cooled_ms = state->time_ms;
+    }
+    if (pace->may_be_fruitless) {
+        note_fruitless(pace, state);
+    }
+    pace->is_exempt = pace->is_exempt && execution->automatic;
+    bool continues =
+        execution->turn == TURN_UNDO || (execution->turn == TURN_REDIRECT && !pace->is_redirection);
+    pace->is_counted = continues && (pace->is_counted || !pace->is_automatic);
+    pace->is_redirection = execution->turn == TURN_REDIRECT;
+    pace->index = execution->decide_index;
+    pace->is_ruled = execution->is_ruled;
+    pace->has_stages = state->feature_level >= USERS_LEVEL;
+    memset(pace->changes, 0, sizeof pace->changes);
+    pace->is_open = false;
+}
+
+/* The gates must not hold more than the book says either. For moves below feature level 4, the book
+ * has only the least that they count. */
+void judge_gates_of_pace(struct sim *sim, const struct state *state, uint32_t s) {
+    if (sim->oldest_level < USERS_LEVEL) {
+        return;
+    }
+    if (state->time_ms < policy_cooldown_end_ms(state, s) &&
+        !judged_is_cooling(sim->judged, state, s)) {
+        sim_broken(sim, "cooldown (9)", "svc%u is held, although no move has started it", s + 1);
+    }
+    if (state->time_ms < policy_flapping_end_ms(state, s) &&
+        !judged_has_used_moves(sim->judged, state, s) &&
+        !were_fruitless(&sim->judged->services[s].pace, state)) {
+        sim_broken(sim, "moves a window (9)", "svc%u is held before it has reached a bound", s + 1);
+    }
+}
+
+void judge_note_pace(struct sim *sim, const struct state *state, uint32_t s,
+                     const struct command *command) {
+    struct judged_pace *pace = &sim->judged->services[s].pace;
+    const struct service *service = &state->services[s];
+    const struct execution *execution = &service->execution;
+    bool moves = execution_kind_moves(execution->kind) && execution->begun_index != 0;
+    note_window(pace, state, s, command);
+    if (execution->decide_index != pace->index) {
+        note_next(pace, state, execution);
+    }
+    bool has_ended = moves && pace->is_open && !execution_is_open(execution);
+    bool goes_on = pace->is_open || execution_is_open(execution);
+    pace->is_open = execution_is_open(execution);
+    pace->is_automatic = moves && execution->automatic;
+    pace->may_cool = pace->is_automatic && execution->turn != TURN_UNDO;
+    if (execution->is_ruled) {
+        if (goes_on) {
+            note_cut_over(pace, state, execution, sim->judged->services[s].move.users);
+        }
+    } else if (pace->has_stages) {
+        note_level4_move(pace, state, service, has_ended);
+    } else {
+        note_old_move(pace, state, execution, has_ended);
+    }
+    pace->only_raises = pace->may_cool && !pace->has_stages && service->active == execution->to &&
+                        judged_yielding(execution) == YIELDS_TO_ALL;
+}

@@ -1,0 +1,54 @@
+/* Worlds that lose their group for good (--loss). Each is an ordinary world in which, under the
+ * usual faults, a survivor runs `noctuad recover`, or somebody runs `noctuad restore`.
+ *
+ *   loss.c            the loss, and what people do afterwards
+ *   loss_command.c    the two commands on a simulated disk
+ *   judge/recovery.c  what the judges keep and forget */
+#ifndef SIM_LOSS_H
+#define SIM_LOSS_H
+
+#include "base/buffer.h"
+#include "core/state.h"
+#include "judge/judge.h"
+
+struct facts;
+
+struct sim_loss {
+    struct sim_node *founder;  /* the new group's first node; NULL until the group is lost */
+    struct buffer backup;      /* empty if a survivor recovers */
+    bool is_founded;           /* the command has ended well */
+    uint64_t joins_us;         /* when new nodes may start */
+    struct sim_node *returned; /* an old node that runs again, or NULL */
+    uint64_t unmet_us;         /* when it last couldn't reach the leader */
+    uint64_t asked_us[WORLD_SERVICE_MAX]; /* since when people wait for a verdict, or 0 */
+    uint64_t led_us[WORLD_SERVICE_MAX][WORLD_SERVING_MAX]; /* when DNS last named each region */
+};
+
+/* --- loss.c --- */
+
+void loss_draw(struct sim *sim);
+/* Lets the group live for a while, loses it, and returns when the command has made a new one. */
+void loss_run(struct sim *sim);
+/* In the leader: does what `noctuactl adopt --all`, or the command that it advises, does for a
+ * service that awaits adoption. */
+void loss_adopt(struct sim_node *leader, const struct facts *facts, uint32_t service);
+
+/* --- loss_command.c --- */
+
+/* The founder's process, instead of the daemon. */
+void loss_run_command(struct sim_node *node);
+
+/* --- judge/recovery.c --- */
+
+/* The command has read the survivor's log, which gives this state. */
+void judge_read_log(const struct sim_node *node, const struct state *copy);
+/* RECOVER is about to be applied to this state. */
+void judge_copy(struct sim *sim, const struct state *copy);
+/* The new group's log is on the founder's disk. */
+void judge_recovered(struct sim_node *founder);
+/* Without a person's choice, the leader wants to adopt the service in that region. */
+void judge_adoption(struct sim *sim, const struct state *state, uint32_t service, uint32_t region);
+/* The longest lease that the lost group may have granted. */
+uint64_t judge_lost_lease_ms(const struct sim *sim, uint32_t service);
+
+#endif
