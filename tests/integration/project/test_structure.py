@@ -34,6 +34,16 @@ USES = {
 }
 LEFT = {"base": set(), "core": {"base"}, **{module: uses | {"base", "core"} for module, uses in USES.items()}}
 
+# The most lines of code in each module, without comments and blank lines. A commit that raises a limit says what users
+# get for it. Never meet a limit with denser code or fewer comments.
+BUDGET = {
+    "aws": 4_200, "base": 2_400, "client": 10_650, "codec": 2_700, "config": 9_050, "core": 14_750,
+    "driver": 17_050, "endpoints": 3_050, "executor": 3_700, "explain": 15_000, "handover": 450, "http": 850,
+    "main": 2_550, "mongo": 2_400, "net": 4_150, "notify": 3_800, "operators": 4_500, "poller": 350, "probe": 5_150,
+    "program": 1_500, "replica": 7_350, "setup": 1_200, "watch": 4_400,
+}
+BUDGET_OF_ALL = 126_000
+
 CORE_MAY_INCLUDE = {"assert.h", "stdbool.h", "stddef.h", "stdint.h", "string.h"}
 
 
@@ -125,6 +135,24 @@ def product_code():
             if path.suffix in (".c", ".h", ".def", ".proto", ".build")}
 
 
+def count_code_lines(text):
+    tokens = r'''"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|(/\*.*?\*/|//[^\n]*)'''
+    code = re.sub(tokens, lambda match: "\n" * match[1].count("\n") if match[1] else match[0], text, flags=re.S)
+    return sum(1 for line in code.splitlines() if line.strip())
+
+
+def test_each_module_keeps_its_budget():
+    assert count_code_lines('/* a\n * b */\n\nx("/*"); /* c\n */\ny();\n') == 2
+    lines = collections.Counter()
+    for folder in [noctua.ROOT / "client", *(noctua.ROOT / "coordinator").glob("*/")]:
+        for path in folder.rglob("*"):
+            if path.suffix in (".c", ".h", ".def"):
+                lines[folder.name] += count_code_lines(path.read_text())
+    assert set(lines) == set(BUDGET)
+    assert {module: count for module, count in lines.items() if count > BUDGET[module]} == {}
+    assert sum(BUDGET.values()) <= BUDGET_OF_ALL
+
+
 def test_no_feature_level_is_compared_with_a_number():
     """A number doesn't say which rule is meant. Name the rule in core/features.def, and ask state_has or level_has."""
     level, compares = r"\b(?:\w+_)?level\b", r"\s*(?:[<>]=?|[=!]=)\s*"
@@ -180,6 +208,7 @@ def test_every_mutant_applies(monkeypatch):
     gone = [(name, path, old) for name, mutant in mutants.items() for path, old, _ in mutant.edits
             if old not in (noctua.ROOT / path).read_text()]
     assert not gone, gone
+    assert set(runpy.run_path(str(noctua.ROOT / "tests/sim/bugs/mutant.py"))["known_worlds"]()) <= set(mutants)
 
 
 def test_the_chart_has_the_version_of_the_product():

@@ -26,8 +26,8 @@ def turn_ignores(gate):
     return [(MOVE, "        if (gates[i].fails) {", f"        if (gates[i].fails && gates[i].gate != {gate}) {{")]
 
 
-def mutant(what, about, edits, options=RANDOM, world=None):
-    return Mutant(what, about, edits, world=world, options=options)
+def mutant(what, about, edits, options=RANDOM):
+    return Mutant(what, about, edits, options=options)
 
 
 LEASE = {
@@ -35,21 +35,18 @@ LEASE = {
         "a move takes the lease while it prepares",
         ["a preparation keeps the lease (39)"],
         [(CORE + "lease.c", "lease != NULL && lease->phase == STEP_WAITING", "false")],
-        options=("--with", "setbacks,cold,errors,lease", "--level", "5"),
-        world=(14, 100)),
+        options=("--with", "setbacks,cold,errors,lease", "--level", "5")),
     "lease-back-beside-promotion": mutant(
         "the active region regains its lease although a replaced move has promoted another region",
         ["no lease beside a promotion (36)"],
-        [(CORE + "lease.c", "!s->promoted_away;", "true;")],
-        world=(1, 100)),
+        [(CORE + "lease.c", "!s->promoted_away;", "true;")]),
 }
 
 REPLACEMENTS = {
     "turn-without-evidence": mutant(
         "a move that no failure began is redirected",
         [EVIDENCE],
-        [(MOVE, "(has_evidence || region == move_users_region(s) || region == s->active);", "true;")],
-        world=(2, 100)),
+        [(MOVE, "(has_evidence || region == move_users_region(s) || region == s->active);", "true;")]),
     "turn-makes-evidence": mutant(
         "the undo of a switchover may be redirected",
         [EVIDENCE],
@@ -57,39 +54,32 @@ REPLACEMENTS = {
     "turn-after-arrival": mutant(
         "a move is turned although the users have arrived",
         [TURNED],
-        [(MOVE, " && (move_is_leaving(s) || !move_has_switched(execution)) &&", " &&")],
-        world=(2, 100)),
+        [(MOVE, " && (move_is_leaving(s) || !move_has_switched(execution)) &&", " &&")]),
     "turn-to-destination": mutant(
         "a move is replaced by a move to the same region",
         [TURNED],
-        [(MOVE, "region != execution->to && spec_may_serve", "spec_may_serve")],
-        world=(1, 300)),
+        [(MOVE, "region != execution->to && spec_may_serve", "spec_may_serve")]),
     "turn-after-force": mutant(
         "a move that forces a config is ended or undone",
         [TURNED, ENDED],
         [(MOVE, "execution_find_step(execution, STEP_FORCE) == NULL));", "true));")],
-        options=("--random-rule", "--set", "--with", "steer-config"),
-        world=(2, 300)),
+        options=("--random-rule", "--set", "--with", "steer-config")),
     "ordered-failover-given-up": mutant(
         "a person's failover is ended or undone",
         [TURNED, ENDED],
-        [(MOVE, ": execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;", ": !service->half_moved;")],
-        world=(6, 300)),
+        [(MOVE, ": execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;", ": !service->half_moved;")]),
     "mending-given-up": mutant(
         "a person's switchover of a half-moved service is undone",
         [TURNED, ENDED],
-        [(MOVE, "EXECUTION_SWITCHOVER && !service->half_moved;", "EXECUTION_SWITCHOVER;")],
-        world=(11, 300)),
+        [(MOVE, "EXECUTION_SWITCHOVER && !service->half_moved;", "EXECUTION_SWITCHOVER;")]),
     "skip-ignored": mutant(
         "a move is ended or undone although a person has skipped `target_healthy`",
         [TURNED, ENDED],
-        [(MOVE, "(execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;", "true;")],
-        world=(6, 300)),
+        [(MOVE, "(execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;", "true;")]),
     "ended-after-promotion": mutant(
         "a move that may have promoted something is ended, and not undone",
         [ENDED],
-        [(MOVE, " && !move_would_leave_parts(service);", ";")],
-        world=(1, 100)),
+        [(MOVE, " && !move_would_leave_parts(service);", ";")]),
     "ordered-failover-gives-way": mutant(
         "a person's failover gives way to an automatic one",
         ["an execution is never lost (16)"],
@@ -101,23 +91,18 @@ PERMISSION = {
     "turn-unapproved": mutant(
         "a move is undone or redirected in mode `advise` without an approval",
         ["one approval a turn (7)"],
-        turn_ignores("GATE_MODE"),
-        world=(12, 100)),
+        turn_ignores("GATE_MODE")),
     "turn-under-veto": mutant(
-        "a move is undone or redirected under a veto", [OVERRIDDEN], turn_ignores("GATE_VETOED"),
-        world=(2, 100)),
+        "a move is undone or redirected under a veto", [OVERRIDDEN], turn_ignores("GATE_VETOED")),
     "turn-under-pause": mutant(
-        "a move is undone or redirected under a pause", [OVERRIDDEN], turn_ignores("GATE_PAUSED"),
-        world=(2, 100)),
+        "a move is undone or redirected under a pause", [OVERRIDDEN], turn_ignores("GATE_PAUSED")),
     "turn-under-maintenance": mutant(
-        "a move is undone or redirected under maintenance", [OVERRIDDEN], turn_ignores("GATE_TARGET_MAINTENANCE"),
-        world=(16, 100)),
+        "a move is undone or redirected under maintenance", [OVERRIDDEN], turn_ignores("GATE_TARGET_MAINTENANCE")),
     "turn-ignores-lag": mutant(
         "an undo or a redirection doesn't pass the gates of the replica set",
         ["no promotion beyond the lag limit (6)"],
         [(TURN, " || !leaders_gates_pass(state, c)) {", ") {")],
-        options=RANDOM_SET,
-        world=(21, 300)),
+        options=RANDOM_SET),
 }
 
 BOUNDS_AND_RECORDS = {
@@ -126,14 +111,12 @@ BOUNDS_AND_RECORDS = {
         PACE,
         [(DECIDE, "if (!is_within_bounds(state, c->service) && !bounds_exempt_move(state, c->service)) {",
           "if (false) {")],
-        options=RANDOM_QUICK,
-        world=(2, 300)),
+        options=RANDOM_QUICK),
     "exempt-twice": mutant(
         "two moves in a row are exempt from `cooldown` and `max_moves`",
         PACE,
         [(BOUNDS, " && !s->was_exempt &&", " &&")],
-        options=RANDOM_QUICK,
-        world=(2, 300)),
+        options=RANDOM_QUICK),
     "exempt-while-alive": mutant(
         "a move out of a living region is exempt from `cooldown` and `max_moves`",
         PACE,
@@ -143,28 +126,23 @@ BOUNDS_AND_RECORDS = {
         "`max_moves` counts people's moves",
         PACE,
         [(BOUNDS, "if (execution->automatic && !execution->is_counted) {", "if (!execution->is_counted) {")],
-        options=RANDOM_QUICK,
-        world=(6, 100)),
+        options=RANDOM_QUICK),
     "fruitless-turn": mutant(
-        "a move is redirected after two fruitless cut-overs", [FRUITLESS], turn_ignores("GATE_FLAPPING"),
-        world=(3, 100)),
+        "a move is redirected after two fruitless cut-overs", [FRUITLESS], turn_ignores("GATE_FLAPPING")),
     "fruitless-decision": mutant(
         "apply leaves the bound on fruitless cut-overs to the leader",
         [FRUITLESS],
-        [(DECIDE, "if (state->time_ms < bounds_fruitless_end_ms(state, c->service)) {", "if (false) {")],
-        world=(3, 100)),
+        [(DECIDE, "if (state->time_ms < bounds_fruitless_end_ms(state, c->service)) {", "if (false) {")]),
     "down-gets-records": mutant(
         "the records go from a living region to one that is down",
         ["standings follow the votes (38)", "users are sent by the true health (38)"],
         [(MOVE, "standing_of(state, service, left) != STANDING_DEAD;", "false;")],
-        options=RANDOM_QUICK,
-        world=(12, 300)),
+        options=RANDOM_QUICK),
     "users-follow-switch": mutant(
         "the users count as moved at the switch, before any record has changed",
         ["Noctua knows where it has sent the users (38)"],
         [(MOVE, "bool has = execution_find_step(execution, STEP_DNS) == NULL;", "bool has = true;")],
-        options=RANDOM_QUICK,
-        world=(1, 100)),
+        options=RANDOM_QUICK),
 }
 
 APPLY_MUTANTS = LEASE | REPLACEMENTS | PERMISSION | BOUNDS_AND_RECORDS

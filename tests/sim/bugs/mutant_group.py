@@ -17,7 +17,6 @@ GROUP_MUTANTS = {
           "    return raft->state == RAFT_LEADER && count > 2 ? count - 2 : count;\n"
           "}\n\n"
           "static struct replica *of_io(")],
-        world=(1, 100),
     ),
     "stale-reads": Mutant(
         "a read, or a lease, without a round through the group",
@@ -25,7 +24,6 @@ GROUP_MUTANTS = {
         [("coordinator/replica/proposals.c",
           "        TAILQ_INSERT_TAIL(&replica->waiting, reader, link);",
           "        TAILQ_INSERT_TAIL(&replica->read, reader, link);")],
-        world=(1, 100),
         options=("--staged", "handovers", "--with", "lease"),
     ),
     "barrier-skipped": Mutant(
@@ -36,7 +34,6 @@ GROUP_MUTANTS = {
          ("coordinator/replica/leadership.c",
           "    replica->leadership.phase = LEADERSHIP_PROPOSED;\n",
           "    replica->leadership.phase = LEADERSHIP_APPLIED;\n")],
-        world=(1, 100),
     ),
     "no-vote-lent": Mutant(
         "a node that doesn't know yet that it has a vote casts none (libraft 0.22.1)",
@@ -44,7 +41,6 @@ GROUP_MUTANTS = {
         [("coordinator/replica/guards.c",
           "    bool lends = message->type == RAFT_REQUEST_VOTE && own != NULL && own->role != RAFT_VOTER;\n",
           "    bool lends = message->type == RAFT_REQUEST_VOTE && own != NULL && own->role == RAFT_SPARE + 99;\n")],
-        world=(16, 150),
         options=("--wild",),
     ),
     "leads-unaudited": Mutant(
@@ -53,7 +49,6 @@ GROUP_MUTANTS = {
         [("coordinator/replica/leadership.c", " && replica->audit.has_passed &&", " &&"),
          ("coordinator/replica/audit.c", "leadership.phase > LEADERSHIP_BARRIER;",
           "leadership.phase == LEADERSHIP_ANNOUNCED;")],
-        world=(1, 100),
         options=("--staged", "damaged-states"),
     ),
     "leader-is-right": Mutant(
@@ -61,7 +56,6 @@ GROUP_MUTANTS = {
         ["damage stays with its node (47)"],
         [("coordinator/replica/audit.c", "            return digest;\n",
           "            return replica->audit.question.digest;\n")],
-        world=(1, 100),
         options=("--staged", "damaged-states"),
     ),
     "answers-unproven": Mutant(
@@ -69,7 +63,6 @@ GROUP_MUTANTS = {
         ["damage stays with its node (47)"],
         [("coordinator/replica/audit.c", "    return leader == NULL || !leader->takes_audits;",
           "    return leader == NULL || leader->up;")],
-        world=(1, 100),
         options=("--staged", "damaged-states"),
     ),
     "snapshot-forgets": Mutant(
@@ -78,7 +71,6 @@ GROUP_MUTANTS = {
         [("coordinator/replica/machine.c", "        replica->has_digest = false;\n",
           "        replica->has_digest = false;\n"
           "        replica->state->services[0].last_move_end_ms = 0;\n")],
-        world=(14, 150),
         options=("--wild",),
     ),
     "snapshot-lowers-epoch": Mutant(
@@ -91,7 +83,6 @@ GROUP_MUTANTS = {
           "            service->epoch--;\n"
           "            service->execution.epoch--;\n"
           "        }\n")],
-        world=(2, 150),
         options=("--wild",),
     ),
     "digest-skips": Mutant(
@@ -105,7 +96,6 @@ GROUP_MUTANTS = {
           "    for (size_t s = 0; !check && s < snapshot->state->n_services; s++) {\n"
           "        snapshot->state->services[s]->last_move_end_ms = 0;\n"
           "    }\n")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "old-entries": Mutant(
@@ -113,7 +103,6 @@ GROUP_MUTANTS = {
         ["ended by a signal", "log matching"],
         [("coordinator/replica/guards.c", "    skip_compacted(replica, message);\n",
           "    (void)skip_compacted;\n")],
-        world=(6, 100),
         options=("--wild",),
     ),
     "change-misplaced": Mutant(
@@ -121,14 +110,12 @@ GROUP_MUTANTS = {
         ["an applied change of the members counts"],
         [("coordinator/replica/guards.c", "        more = split_at_change(message, &rest);\n",
           "        more = 0 * sizeof(split_at_change(message, &rest));\n")],
-        world=(2, 100),
         options=("--wild",),
     ),
     "second-change": Mutant(
         "a second change of the members comes before the first counts (libraft 0.22.1)",
         ["an applied change of the members counts"],
         [("coordinator/replica/guards.c", "first != 0 &&", "first == 77777777 &&")],
-        world=(6, 150),
         options=("--wild",),
     ),
     "snapshot-beside-change": Mutant(
@@ -136,7 +123,6 @@ GROUP_MUTANTS = {
         ["a snapshot has the members of its time"],
         [("coordinator/replica/machine.c", "    if (change_index != 0 && change_index <= log_index) {",
           "    if (change_index != 0 && change_index <= log_index && log_index == 0) {")],
-        world=(6, 150),
         options=("--staged", "new-members"),
     ),
     "snapshot-after-early-change": Mutant(
@@ -145,7 +131,6 @@ GROUP_MUTANTS = {
         [("coordinator/replica/machine.c",
           "    if (replica->raft.configuration_committed_index > log_index) {",
           "    if (replica->raft.configuration_committed_index > log_index && log_index == 0) {")],
-        world=(10, 150),
         options=("--staged", "snapshots"),
     ),
     "snapshot-term": Mutant(
@@ -153,14 +138,12 @@ GROUP_MUTANTS = {
         ["log matching"],
         [("coordinator/replica/raft_io.c",
           "        corrected.install_snapshot.last_term = replica->read_snapshot_term;\n", "")],
-        world=(3, 150),
         options=("--staged", "laggards"),
     ),
     "pre-vote-term": Mutant(
         "a candidate of an older term isn't told of the newer one (libraft 0.22.1)",
         ["who is refused hears of the newer term"],
         [("coordinator/replica/raft_io.c", "    tell_term(replica, &corrected);\n", "    (void)tell_term;\n")],
-        world=(4, 100),
         options=("--wild",),
     ),
     "vote-before-write": Mutant(
@@ -168,7 +151,6 @@ GROUP_MUTANTS = {
         ["a vote is on the disk"],
         [("coordinator/replica/raft_io.c", "    replica_after_safeguards(replica, &outgoing->waiter, begin_sending);\n",
           "    begin_sending(replica, &outgoing->waiter);\n")],
-        world=(1, 150),
     ),
     "snapshots-cross": Mutant(
         "a snapshot comes while one's own is written (libraft 0.22.1)",
@@ -176,7 +158,6 @@ GROUP_MUTANTS = {
         [("coordinator/replica/guards.c",
           "        if (!hold_snapshot(replica, message)) {\n",
           "        if (hold_snapshot != NULL) {\n")],
-        world=(1, 150),
         options=("--staged", "laggards", "--without", "crash"),
     ),
     "commit-index-falls": Mutant(
@@ -184,7 +165,6 @@ GROUP_MUTANTS = {
         ["ended by a signal"],
         [("coordinator/replica/guards.c", "        keep_commit_index(replica, message);\n",
           "        (void)keep_commit_index;\n")],
-        world=(6, 150),
         options=("--wild",),
     ),
     "lost-log": Mutant(
@@ -192,7 +172,6 @@ GROUP_MUTANTS = {
         ["lost storage is refused"],
         [("coordinator/replica/raft_io.c", "    if (last_index < replica->mark.index) {",
           "    if (last_index == 0) {")],
-        world=(2, 40),
         options=("--staged", "lost-storage", "--without", "node-wiped,put-back"),
     ),
     "copy-let-in": Mutant(
@@ -200,7 +179,6 @@ GROUP_MUTANTS = {
         ["lost storage is refused", "election safety"],
         [("coordinator/replica/rollback.c", "    return 2 * whole > voters;\n",
           "    return 2 * whole > voters + 2 * NODE_MAX;\n")],
-        world=(7, 40),
         options=("--staged", "lost-storage", "--without", "node-wiped,log-lost"),
     ),
     "marks-forgotten": Mutant(
@@ -208,7 +186,6 @@ GROUP_MUTANTS = {
         ["lost storage is refused", "election safety"],
         [("coordinator/replica/rollback.c", "        if (peer != NULL) { /* else",
           "        if (peer != NULL && peer->up) { /* else")],
-        world=(7, 150),
         options=("--staged", "lost-storage", "--without", "node-wiped,log-lost"),
     ),
     "empty-disk": Mutant(
@@ -219,14 +196,12 @@ GROUP_MUTANTS = {
          ("coordinator/replica/machine.c", "    if (command->kind == COMMAND_NODES) {\n", "    if (false) {\n"),
          ("coordinator/replica/machine.c", "size_bytes));\n        replica_check_own_storage(replica);\n",
           "size_bytes));\n")],
-        world=(113, 150),
         options=("--staged", "lost-storage", "--without", "log-lost,put-back"),
     ),
     "room-of-others": Mutant(
         "a leader that was elected where a majority has no room for its log ends (libraft 0.22.1)",
         ["ended by a signal"],
         [("coordinator/replica/replica.c", "    raft_set_capacity_threshold(raft, 0);\n", "")],
-        world=(3, 100),
         options=("--staged", "full-disks"),
     ),
 }

@@ -33,14 +33,12 @@ STANDINGS = {
         "a region is dead as soon as it is voted down",
         [LASTING, VOTES],
         [(STANDING, "s->down_ms[region] == DOWN_FOR_LONG ? STANDING_DEAD : STANDING_FAILING;", "STANDING_DEAD;")],
-        world=(6, 100),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
     "never-dead": Mutant(
         "a region that stays down is failing for ever",
         IDLE,
         [(STANDING, "s->down_ms[region] == DOWN_FOR_LONG ? STANDING_DEAD : STANDING_FAILING;", "STANDING_FAILING;")],
-        world=(3, 150),
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
     "silence-fails": Mutant(
@@ -48,14 +46,12 @@ STANDINGS = {
         [VOTES],
         [(STANDING, "    if (steady_is_voted_down(state, service, region)) {",
           "    if (!votes_say_alive(state, service, region)) {")],
-        world=(1, 60),
         options=("--wild",),
     ),
     "silence-revives": Mutant(
         "a region that was down is back when votes are missing",
         [SENT, VOTES],
         [(STANDING, "== STEADY_DOWN && votes_say_alive(state, service, region)) {", "== STEADY_DOWN) {")],
-        world=(1, 60),
         options=("--wild",),
     ),
 }
@@ -67,7 +63,6 @@ HOLDS = {
         [(CORE + "pending.c", "? before_switch_is_under_pause(state, run)",
           "? before_switch_is_under_pause(state, run) ||\n"
           "!move_may_take_step(state, state_find_service(state, run->service), STEP_BEFORE_SWITCH)")],
-        world=(3, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "asked-within-promotion": Mutant(
@@ -75,7 +70,6 @@ HOLDS = {
         ["a promotion that has begun is not held (35)"],
         [(CORE + "pending.c", "return step_kinds[step->kind].move_stage == MOVE_REDIRECTS &&",
           "return (step_kinds[step->kind].move_stage == MOVE_REDIRECTS || step->kind == STEP_PROMOTE) &&")],
-        world=(13, 100),
         options=("--with", "setbacks,steer-config,lease"),
     ),
     "repair-held": Mutant(
@@ -86,7 +80,6 @@ HOLDS = {
           "        step_kinds[kind].move_stage != MOVE_PREPARES &&\n"
           "        !standing_is_alive(standing_of(state, service, execution->to))) {\n"
           "        return HOLD_DOWN;\n    }\n    if (!execution->is_ruled) {\n        return execution->has_stages ?")],
-        world=(14, 150),
         options=("--with", "setbacks"),
     ),
     "alarm-without-reason": Mutant(
@@ -94,21 +87,18 @@ HOLDS = {
         [WORDS],
         [(CONCERNS + "turns.c", '"the move %sto %s waits: %s", back, to, words);',
           '"the move %sto %s waits", back, to);')],
-        world=(6, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "explain-without-reason": Mutant(
         "`explain` doesn't give the reason for which a move is held",
         [WORDS],
         [("coordinator/explain/documents/service.c", "course_document(facts, service)", "NULL")],
-        world=(6, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "stall-unpaged": Mutant(
         "a cut-over that makes no progress for a minute pages nobody",
         [HELPED, "no silent outage (30)"],
         [(CONCERNS + "turns.c", "stalled_ms < COURSE_STALLED_MS ||", "true ||")],
-        world=(6, 150),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
 }
@@ -119,35 +109,30 @@ DEAD_DESTINATION = {
         IDLE,
         [(MOVE, "return execution->phase == EXECUTION_RUNNING && move_follows_standings",
           "return false && move_follows_standings")],
-        world=(11, 150),
         options=("--with", "setbacks,latch"),
     ),
     "gives-way-without-debts": Mutant(
         "a move that gives way leaves no debt for what it has sent",
         ["nothing of an older epoch (13, 16)", "an execution is never lost (16)"],
         [(CORE + "debts.c", " || execution->has_stages;", ";")],
-        world=(81, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "debts-hold-cut-over": Mutant(
         "the cut-over of a failover waits for debts at zones",
         IDLE + ["steps in their order (15)"],
         [(CORE + "plan.c", "state_has(state, FEATURE_FAILOVER_PASSES_DEBTS) ||", "false ||")],
-        world=(24, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "edited-records-leave": Mutant(
         "while the destination is down, `dns` takes records away from a region to which somebody has pointed them",
         [SENT],
         [("coordinator/executor/attempt.c", "!move_keeps_users_in(state, service, region)", "true")],
-        world=(210694, 150),
     ),
     "records-pass-debts": Mutant(
         "the records of a failover don't wait for debts at zones",
         ["steps in their order (15)", "nothing of an older epoch (13, 16)"],
         [(CORE + "plan.c", "< ZONE_MAX ? debts->zones : 0;", "< ZONE_MAX ? 0 : 0;"),
          (CORE + "plan.c", "passes_zones && !writes_records ?", "passes_zones ?")],
-        world=(24, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
 }
@@ -159,7 +144,6 @@ TURNS = {
         [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
           "        {GATE_AUTOMATION, state->halted},\n"
           "        {GATE_COOLDOWN, state->time_ms < policy_cooldown_end_ms(state, service)},\n")],
-        world=(26, 150),
         options=("--with", "setbacks,before-switch,repair"),
     ),
     "turn-unless-half-moved": Mutant(
@@ -167,14 +151,12 @@ TURNS = {
         IDLE,
         [(MOVE, "        {GATE_AUTOMATION, state->halted},\n",
           "        {GATE_AUTOMATION, state->halted},\n        {GATE_IN_PROGRESS, s->half_moved},\n")],
-        world=(26, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "turn-unpaged": Mutant(
         "a move that is ended, undone or redirected pages nobody",
         ["a move that Noctua gives up is paged (30)"],
         [(CONCERNS + "turns.c", "if (ending.kind != kind || !service_is_managed(s)) {", "if (true) {")],
-        world=(6, 100),
         options=("--with", "setbacks,before-switch,long-programs,lease,third-region,repair"),
     ),
 }
@@ -185,56 +167,48 @@ MEMORY = {
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "from != NONE_INDEX ? from : execution->from", "execution->from"),
          (MOVE, "from == to && stray != NONE_INDEX ? stray : from;", "from;")],
-        world=(22, 150),
         options=("--with", "before-switch,capacity,third-region,two-services"),
     ),
     "writable-forgotten": Mutant(
         "a region is forgotten although the runbook hasn't succeeded",
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "keeps_list ? writable_regions(s) | region_bit(execution->to) : 0", "0")],
-        world=(3, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "writable-for-ever": Mutant(
         "a person's successful run of the runbook makes Noctua forget no region",
         ["the store follows (41)"],
         [(RUNBOOK, "(run_is_before_switch(run) || to == region_bit(s->active))", "run_is_before_switch(run)")],
-        world=(5, 60),
         options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "writable-unpaged": Mutant(
         "a store that may be writable in another region pages nobody",
         [STORE],
         [(CONCERNS + "turns.c", "if (stray == NONE_INDEX || !service_is_managed(s) ||", "if (true ||")],
-        world=(3, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "stopped-program-ignored": Mutant(
         "`before_switch` runs while a stopped program of its last run is still at work",
         ["before_switch runs once at a time (42)"],
         [(RUNBOOK, "    return may_run;", "    return false;")],
-        world=(8, 150),
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "silent-program-awaited": Mutant(
         "`before_switch` waits for a stopped program on a node that is silent",
         IDLE + [TIMED],
         [(RUNBOOK, "node == NONE_INDEX || state->nodes[node].expired", "node == NONE_INDEX")],
-        world=(131, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "runbook-ignores-pause": Mutant(
         "a pause doesn't hold a move between the steps of its runbook",
         ["a pause holds every step (43)"],
         [(RUNBOOK, "return execution->has_stages && (", "return false && (")],
-        world=(29, 100),
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
     "pause-uses-time-out": Mutant(
         "the time-out of `before_switch` runs during a pause",
         [TIMED],
         [(RUNBOOK, "            run->timed_wall_ms = now_ms > used_ms ? now_ms - used_ms : 0;\n", "")],
-        world=(67, 150),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
 }
@@ -244,7 +218,6 @@ CAUSES = {
         "records are repaired although the region that they name is only failing",
         [LASTING, VOTES],
         [(CORE + "apply/repair.c", "standing_of(state, service, region) != STANDING_DEAD) {", "false) {")],
-        world=(37, 150),
         options=("--with", "setbacks,repair"),
     ),
     "unsteered-set-votes": Mutant(
@@ -252,14 +225,12 @@ CAUSES = {
         [LASTING],
         [("coordinator/probe/spec_targets.c",
           "state_has(state, FEATURE_COMMON_PRIMARY) && !spec_promotes(mongo);", "false;")],
-        world=(5, 150),
         options=("--set", "--with", "steer-none"),
     ),
     "unsteered-set-unpaged": Mutant(
         "with `steer: none`, a replica set without a primary pages nobody",
         [HELPED],
         [(CONCERNS + "concerns.c", "SOON, NO_PRIMARY, ", "SOON, NONE, ")],
-        world=(60, 150),
         options=("--with", "steer-none"),
     ),
 }

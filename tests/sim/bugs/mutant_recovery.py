@@ -10,14 +10,12 @@ RECOVERY_MUTANTS = {
         "a recovery doesn't raise the epochs",
         ["epochs only rise (3)", "epochs are not used again (3)"],
         [(RECOVER, "    s->epoch += RECOVER_EPOCHS;\n", "")],
-        world=(1, 150),
         options=LOSS,
     ),
     "recovery-same-group": Mutant(
         "a recovery doesn't raise the incarnation",
         ["a node of the lost group ends"],
         [(RECOVER, "    state->incarnation = c->incarnation;\n", "")],
-        world=(1, 150),
         options=LOSS,
     ),
     "recovery-not-halted": Mutant(
@@ -25,7 +23,6 @@ RECOVERY_MUTANTS = {
         ["a recovery halts automation"],
         [(RECOVER, "    state->halted = true; /* the copy may lack a veto */\n", ""),
          (RECOVER, "    recovery->is_halting = true;\n", "")],
-        world=(1, 150),
         options=LOSS,
     ),
     "recovery-drops-vetoes": Mutant(
@@ -34,7 +31,6 @@ RECOVERY_MUTANTS = {
         [(RECOVER, "    keep_only_node(a);\n",
           "    keep_only_node(a);\n    memset(state->overrides, 0, sizeof state->overrides);\n"
           "    state->override_count = 0;\n")],
-        world=(12, 150),
         options=LOSS,
     ),
     "recovery-stays-adopted": Mutant(
@@ -42,7 +38,6 @@ RECOVERY_MUTANTS = {
         ["endpoints say what is committed (20)"],
         [(RECOVER, "    if (s->adopted) {\n        remember_service(state, s);\n    }\n", ""),
          (RECOVER, "    s->adopted = false;\n    s->released = false;\n    s->active = NONE_INDEX;\n", "")],
-        world=(1, 150),
         options=LOSS + ("--with", "lease"),
     ),
     "recovery-skips-log": Mutant(
@@ -51,14 +46,12 @@ RECOVERY_MUTANTS = {
         [("coordinator/replica/recovery.c", "    held.state = held.state != NULL ? held.state : replica_copy_state(",
           "    held.state = replica->state->incarnation == 0 && held.state != NULL "
           "? held.state : replica_copy_state(")],
-        world=(9, 150),
         options=LOSS,
     ),
     "old-lease-not-awaited": Mutant(
         "the adoption after a recovery doesn't wait for the lost group's lease",
         ["one holder of a lease (2)"],
         [(CORE + "lease.c", "s->active != to : state->recovery.index != 0;", "s->active != to : false;")],
-        world=(1, 150),
         options=LOSS + ("--with", "lease"),
     ),
     "adoption-ignores-dns": Mutant(
@@ -66,14 +59,13 @@ RECOVERY_MUTANTS = {
         ["an adoption follows the users"],
         [("coordinator/explain/judge/adoption.c", "        regions = fitting != 0 ? fitting : regions;\n",
           "        (void)fitting;\n")],
-        world=(13, 150),
         options=LOSS,
     ),
     "adoption-guesses": Mutant(
         "`adopt --all` takes the region that the copy remembers if it can't read DNS",
         ["an adoption follows the users"],
-        [("coordinator/explain/judge/adoption.c", "!users_are_found(clues) && !is_confirmed", "false && !is_confirmed")],
-        world=(7, 150),
+        [("coordinator/explain/judge/adoption.c", "!users_are_found(clues) && !is_confirmed",
+          "false && !is_confirmed")],
         options=LOSS,
     ),
 }

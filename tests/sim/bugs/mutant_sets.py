@@ -9,7 +9,6 @@ SET_MUTANTS = {
         [(CORE + "verdict/policy.c", "    policy_merge_set_view(r->state, r->input, s, &c->mongo);\n",
           "    policy_merge_set_view(r->state, r->input, s, &c->mongo);\n"
           "    c->mongo.facts.members[0].optime.seconds = 0;\n")],
-        world=(8, 100),
     ),
     "switch-unverified": Mutant(
         "the switch doesn't wait for a write that a majority of the replica set has",
@@ -19,7 +18,6 @@ SET_MUTANTS = {
           "task->step, seen->holds || task_step(task, service)->kind == STEP_WRITE, &why);"),
          ("coordinator/executor/set_steps.c", "    if (error != NULL || !seen->holds) {",
           "    if (error != NULL) {")],
-        world=(5, 100),
         options=("--set",),
     ),
     "none-promotes": Mutant(
@@ -27,7 +25,6 @@ SET_MUTANTS = {
         ["steers no more than the spec says (32)"],
         [("coordinator/driver/mongo/promote.c", "    } else if (spec_promotes(&op->target.set)) {",
           "    } else if (op->target.set.used) {")],
-        world=(1, 150),
         options=("--set", "--with", "steer-none"),
     ),
     "step-up-alone": Mutant(
@@ -36,7 +33,6 @@ SET_MUTANTS = {
         [("coordinator/driver/mongo/elect.c", "bool hands_over = has_primary &&",
           "bool hands_over = view->facts.member_count == 0 && has_primary &&"),
          ("coordinator/driver/target_of.c", "execution->kind == EXECUTION_FAILOVER && !execution->hands_over;", "true;")],
-        world=(2, 40),
         options=("--staged", "slow-standby", "--with", "set,steer-primary,steady-writes"),
     ),
     "long-step-down": Mutant(
@@ -45,7 +41,6 @@ SET_MUTANTS = {
         [("coordinator/driver/mongo/elect.c", '"replSetStepDown", (int32_t)mongo_hold_s(&view.facts));',
           '"replSetStepDown", 60);'),
          ("coordinator/driver/mongo/elect.c", "member->host, mongo_hold_s(&view->facts));", "member->host, 60);")],
-        world=(6, 150),
         options=("--set", "--with", "steer-primary", "--without", "majority-lost"),
     ),
     "one-member-config": Mutant(
@@ -55,7 +50,6 @@ SET_MUTANTS = {
           "    bool has_majority = most.have > 0;"),
          ("coordinator/driver/mongo/scan_conclusions.c", "    if (found != NULL && most.safe < mongo_vote_majority(voters)) {",
           "    if (found != NULL && most.safe > voters) {")],
-        world=(2, 150),
         options=("--set",),
     ),
     "older-term-config": Mutant(
@@ -63,7 +57,6 @@ SET_MUTANTS = {
         ["done is done (14)"],
         [("coordinator/driver/mongo/scan_conclusions.c", "            holders.safe += is_of_its_term(member);\n",
           "            (void)is_of_its_term;\n            holders.safe++;\n")],
-        world=(1, 150),
         options=("--staged", "rivals", "--with", "set,steer-config"),
     ),
     "earlier-write": Mutant(
@@ -72,7 +65,6 @@ SET_MUTANTS = {
         [("coordinator/driver/mongo/promote.c",
           "    if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {",
           "    if (op->target.set.write_check[0] == '\\0' && !scan_commits_in_its_term(primary)) {")],
-        world=(3, 100),
         options=("--staged", "write-inherited"),
     ),
     "forced-config": Mutant(
@@ -82,7 +74,6 @@ SET_MUTANTS = {
           '    BSON_APPEND_DOCUMENT(&command, "replSetReconfig", &config);\n',
           '    BSON_APPEND_DOCUMENT(&command, "replSetReconfig", &config);\n'
           '    BSON_APPEND_BOOL(&command, "force", true);\n')],
-        world=(1, 100),
         options=("--set",),
     ),
     "force-twice": Mutant(
@@ -92,14 +83,12 @@ SET_MUTANTS = {
           '    {STEP_ATTEMPTED, ON_ATTEMPT, STEP_ATTEMPTED, ANY, NULL,'),
          (CORE + "pending.c", "    return reading->late ? ACTION_UNKNOWN : ACTION_WAIT;",
           "    return ACTION_ATTEMPT;")],
-        world=(29, 150),
         options=("--set", "--with", "steer-config"),
     ),
     "force-undeclared": Mutant(
         "a silent member that nobody has declared dead doesn't count",
         ["nothing is forced but by a person's word"],
         [(CORE + "mongo/judge.c", "    return silent == view->dead;", "    return (view->dead & ~silent) == 0;")],
-        world=(42, 150),
         options=("--set",),
     ),
     "force-while-dead-answers": Mutant(
@@ -107,7 +96,6 @@ SET_MUTANTS = {
         ["nobody is left out who answers"],
         [("coordinator/driver/mongo/force.c", "        if (member_answers(op, host) == left_out) {",
           "        if (!left_out && !member_answers(op, host)) {")],
-        world=(4, 100),
         options=("--staged", "dead-answers"),
     ),
     "force-below": Mutant(
@@ -118,7 +106,6 @@ SET_MUTANTS = {
          (CORE + "apply/left_out.c",
           "    if (c->forced_version <= (earlier == 0 ? 0 : earlier + MONGO_FORCE_JUMP)) {",
           "    (void)earlier;\n    if (c->forced_version == 0) {")],
-        world=(8, 100),
         options=("--staged", "forced-dies"),
     ),
     "terms-mixed": Mutant(
@@ -126,7 +113,6 @@ SET_MUTANTS = {
         ["no vote before it has caught up", "nothing is lost that was acknowledged (37)"],
         [("coordinator/driver/mongo/force.c", "    } else if (has_data && member->oplog_term >= term) {",
           "    } else if (has_data && member->oplog_term > primary->answer.status.term) {")],
-        world=(1, 100),
         options=("--staged", "term-shared"),
     ),
     "readmit-burn-refused": Mutant(
@@ -134,7 +120,6 @@ SET_MUTANTS = {
         ["liveness (16, 22)"],
         [("coordinator/driver/mongo/driver.c", "    } else if (op->has_states && reading.obstacle[0]",
           "    } else if (reading.obstacle[0]")],
-        world=(1, 100),
         options=("--staged", "readmitted-dies", "--with", "steer-config"),
     ),
     "readmit-early": Mutant(
@@ -144,7 +129,6 @@ SET_MUTANTS = {
           "    if (view->facts.member_count == 0) {"),
          (CORE + "mongo/judge.c", "    if (is_old || mongo_lag_ms(&view->head, &member->optime) > max_lag_ms) {",
           "    if (max_lag_ms == UINT64_MAX) {")],
-        world=(33, 100),
         options=("--set", "--with", "steer-config"),
     ),
     "lag-unchecked": Mutant(
@@ -153,14 +137,12 @@ SET_MUTANTS = {
         [(CORE + "mongo/judge.c",
           "    bool pass = verdict->lag_ms <= mongo->max_lag_ms && verdict->age_ms <= mongo->max_lag_age_ms;",
           "    bool pass = verdict->lag_ms <= UINT64_MAX;")],
-        world=(13, 150),
         options=("--set", "--with", "steer-config"),
     ),
     "primary-anywhere": Mutant(
         "a primary in any region is the promotion that was wanted",
         ["switched after a majority write (15)"],
         [("coordinator/driver/mongo/promote.c", "    return is_there;", "    return true;")],
-        world=(2, 150),
         options=("--set", "--with", "steer-config"),
     ),
 }

@@ -8,7 +8,6 @@ STEP_MUTANTS = {
         ["leadership doesn't circle"],
         [("coordinator/watch/reach_watch.c", "tested->owed_passes = REACH_PASSES_AFTER_FAILURE;",
           "tested->owed_passes = 1;")],
-        world=(7, 150),
         options=("--ready",),
     ),
     "attempt-uncommitted": Mutant(
@@ -28,7 +27,6 @@ STEP_MUTANTS = {
          ("coordinator/executor/task.c",
           "    if (!executor->leads || executor->closing || executor->term != task->term) {",
           "    if (executor->closing) {")],
-        world=(10, 150),
     ),
     "lease-new-leader": Mutant(
         "a new leader doesn't wait for what the last one has granted",
@@ -36,7 +34,6 @@ STEP_MUTANTS = {
         [("coordinator/executor/leases.c",
           "    uint64_t until_ms = leases->term_start_ms + outlasting_ms(s->longest_lease_ms);",
           "    uint64_t until_ms = leases->term_start_ms + 0 * outlasting_ms(s->longest_lease_ms);")],
-        world=(2, 100),
         options=("--staged", "handovers", "--with", "lease"),
     ),
     "refusal-counts": Mutant(
@@ -52,7 +49,6 @@ STEP_MUTANTS = {
           '    {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,',
           '    {STEP_ATTEMPTED, ON_REFUSED, STEP_REFUSED, ANY, NULL, "mutant"},\n'
           '    {STEP_ATTEMPTED, ON_UNKNOWN, STEP_UNKNOWN, ANY, NULL,')],
-        world=(4, 150),
         options=("--wild",),
     ),
     "upsert": Mutant(
@@ -66,7 +62,6 @@ STEP_MUTANTS = {
           'write_fence(&body, "CREATE"', 'write_fence(&body, "UPSERT"'),
          ("coordinator/driver/route53/xml_bodies.c",
           'write_items(&body, "CREATE"', 'write_items(&body, "UPSERT"')],
-        world=(5, 100),
         options=("--wild",),
     ),
     "fence-not-compared": Mutant(
@@ -80,7 +75,6 @@ STEP_MUTANTS = {
           "    }\n"),
          ("coordinator/driver/route53/xml_bodies.c",
           'write_fence(&body, "CREATE"', 'write_fence(&body, "UPSERT"')],
-        world=(49, 150),
         options=("--wild",),
     ),
     "fence-unchecked": Mutant(
@@ -95,7 +89,6 @@ STEP_MUTANTS = {
          ("coordinator/executor/intents.c",
           "    if (!ours || !text_equal(there.service, name)) {",
           "    if (step->kind == STEP_KIND_COUNT) {")],
-        world=(18, 150),
         options=("--wild",),
     ),
     "burn-with-records": Mutant(
@@ -115,7 +108,6 @@ STEP_MUTANTS = {
           "        change.state_after = &blobs[1];\n"
           "    }\n"
           "    task->sending = action;\n")],
-        world=(105, 150),
         options=("--wild",),
     ),
     "fence-apart": Mutant(
@@ -124,7 +116,6 @@ STEP_MUTANTS = {
         [("coordinator/driver/route53/xml_bodies.c", '    write_items(&body, "DELETE", before);\n', ""),
          ("coordinator/driver/route53/xml_bodies.c", '    write_items(&body, "CREATE", after);\n',
           "    (void)write_items;\n")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "records-apart": Mutant(
@@ -134,7 +125,6 @@ STEP_MUTANTS = {
           "    code = before != NULL ? ERROR_OK : delete_fence(&body, target, change, error);"),
          ("coordinator/driver/route53/xml_bodies.c", "target, change->fence_after, error);",
           "target, before != NULL ? NULL : change->fence_after, error);")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "state-after-close": Mutant(
@@ -143,7 +133,6 @@ STEP_MUTANTS = {
         [("coordinator/watch/inspector.c",
           "    if (!poller_end_request(&inspector->poller)) {",
           "    if (!poller_end_request(&inspector->poller) && inspector->poller.options.every_ms == 0) {")],
-        world=(17, 150),
         options=("--wild",),
     ),
     "dead-cluster-awaited": Mutant(
@@ -151,7 +140,6 @@ STEP_MUTANTS = {
         ["a failure is followed by a move (22)"],
         [("coordinator/executor/capacity_steps.c", "    return !prepares && (silent || refused) ?",
           "    return !prepares && silent && refused && heard_ms == 0 ?")],
-        world=(13, 100),
         options=("--with", "capacity"),
     ),
     "raise-lowers": Mutant(
@@ -159,7 +147,6 @@ STEP_MUTANTS = {
         ["moves lower no capacity (23)"],
         [("coordinator/driver/kubernetes/want.c", "CAPACITY_RAISED && replicas < number",
           "CAPACITY_RAISED && replicas != number")],
-        world=(8, 150),
         options=("--with", "capacity"),
     ),
     "early-raise-vetoed": Mutant(
@@ -167,21 +154,18 @@ STEP_MUTANTS = {
         ["no early raise under an override (46)"],
         [(CORE + "early_raise.c", "CORE_VETOED : check_overrides(state, service, region, 0);",
           "CORE_VETOED : CORE_OK;")],
-        world=(5, 150),
         options=("--with", "early-raise"),
     ),
     "early-raise-unsent": Mutant(
         "an early raise is committed, but the leader sends no request",
         ["a suspicion raises the standby (46)"],
         [("coordinator/executor/early_raise.c", "now_ms < request->due_ms", "now_ms > request->due_ms")],
-        world=(14, 100),
         options=("--with", "early-raise"),
     ),
     "early-raise-of-dead": Mutant(
         "a standby is raised early although it is down",
         ["no early raise of a region that is down (46)"],
         [(CORE + "early_raise.c", "!destination_is_healthy(state, service, region) ||", "")],
-        world=(7, 100),
         options=("--with", "early-raise,warm"),
     ),
     "late-lowering": Mutant(
@@ -190,7 +174,6 @@ STEP_MUTANTS = {
         [("coordinator/driver/kubernetes/want.c", "    if (driver_fence_is_valid(mark)) {\n",
           "    if (want->aim == CAPACITY_LOWERED) {\n    } else if (driver_fence_is_valid(mark)) {\n"),
          ("coordinator/driver/kubernetes/want.c", "    if (old_value != NULL) {\n", "    if (false) {\n")],
-        world=(8, 150),
         options=("--staged", "late-requests", "--with", "warm", "--without",
                  "operator,cluster-dead,cluster-slow,cluster-refuses,copies-late,copies-missing,copies-set-back,"
                  "request-lost,reply-lost"),
@@ -199,7 +182,6 @@ STEP_MUTANTS = {
         "a node that has restarted starts the program that its earlier process was to start",
         ["a program starts where the log says (26)", "a program starts once (26)"],
         [("coordinator/executor/local_programs.c", " && step->boot == programs->boot && !step->has_begun;", ";")],
-        world=(1, 150),
         options=("--with", "runbooks"),
     ),
     "repair-unread": Mutant(
@@ -207,7 +189,6 @@ STEP_MUTANTS = {
         ["no repair against a person (33)"],
         [("coordinator/executor/intents.c", "    return !execution_is_own_repair(&s->execution) ||",
           "    return true ||")],
-        world=(2, 100),
         options=("--staged", "old-records"),
     ),
     "any-answer-serves": Mutant(
@@ -215,7 +196,6 @@ STEP_MUTANTS = {
         ["no outage ends before users are served (45)"],
         [("coordinator/explain/judge/outage_news.c", "        return see_unserved(answers.words, answers.asked_ms);",
           "        return see_served(facts, memory, OUTAGE_PROOF_NAME_SERVERS, answers.asked_ms);")],
-        world=(1, 60),
         options=("--staged", "stuck-records"),
     ),
     "released-is-served": Mutant(
@@ -223,7 +203,6 @@ STEP_MUTANTS = {
         ["no outage ends before users are served (45)"],
         [(CORE + "apply/ledger.c", "    outage->is_doubted = traffic == TRAFFIC_UNPROVED;",
           "    outage->is_doubted = false;")],
-        world=(3, 60),
         options=("--staged", "stuck-records"),
     ),
     "doubt-stays": Mutant(
@@ -231,7 +210,6 @@ STEP_MUTANTS = {
         ["an outage ends when users are served (45)"],
         [("coordinator/explain/judge/outage_news.c", "    if (sight.result == SIGHT_SERVED) {",
           "    if (sight.result == SIGHT_SERVED && outage->notes.unserved[0] == '\\0') {")],
-        world=(4, 60),
         options=("--staged", "stuck-records"),
     ),
 }

@@ -19,7 +19,6 @@ MUTANTS |= {
          (CORE + "apply/step.c", "    return a->command->term == execution->decide_term &&\n",
           "    return true || a->command->term == execution->decide_term &&\n"),
          (CORE + "apply/decide.c", "    lapse(a, c->service, WORDS_NOT_BEGUN);\n", "")],
-        world=(1, 150),
         options=("--staged", "decisions"),
     ),
     "never-decides": Mutant(
@@ -27,13 +26,11 @@ MUTANTS |= {
         ["a failure is followed by a move (22)"],
         [(CORE + "verdict/policy.c", "    if (failing == 0) {\n        propose_decide(",
           "    if (failing == UINT32_MAX) {\n        propose_decide(")],
-        world=(1, 100),
     ),
     "dead-votes-rehearsed": Mutant(
         "`ready` rehearses with the votes of the region that is to die",
         ["ready keeps its word (31)"],
         [("coordinator/explain/judge/rehearsal.c", "    ret->absent_nodes = ~heard;\n", "    ret->absent_nodes = 0;\n")],
-        world=(21, 150),
         options=("--ready",),
     ),
     "evidence-uncited": Mutant(
@@ -41,14 +38,12 @@ MUTANTS |= {
         ["a decision is made again from its evidence (21)"],
         [(CORE + "verdict/policy.c", "    c->cited_count = citations->count;\n",
           "    c->cited_count = citations->count - (citations->count > 2);\n")],
-        world=(1, 150),
     ),
     "burn-unannounced": Mutant(
         "a fence is burnt before CLOSING is committed",
         ["intent first (11)"],
         [(CORE + "pending.c", "    if (!closing) {\n        *why = cancelled",
           "    if (at->attempts == 0) {\n        *why = cancelled")],
-        world=(8, 150),
         options=("--wild",),
     ),
     "needs-ignored": Mutant(
@@ -56,34 +51,29 @@ MUTANTS |= {
         ["steps in their order (15)"],
         [(CORE + "execution.c", "        if (needed && !step_satisfies(&execution->steps[i])) {",
           "        if (false && needed && !step_satisfies(&execution->steps[i])) {")],
-        world=(1, 100),
     ),
     "settling-passed-over": Mutant(
         "a step starts before the debts that it needs are settled",
         ["steps in their order (15)"],
         [(CORE + "execution.c", "        if (needed && !step_satisfies(&execution->steps[i])) {",
           "        if (needed && !step_is(execution->steps[i].kind, CLASS_BURN) && !step_satisfies(&execution->steps[i])) {")],
-        world=(25, 150),
     ),
     "failure-passed-over": Mutant(
         "a step starts although one that it needs has failed, and the plan doesn't go on then",
         ["steps in their order (15)"],
         [(CORE + "execution.c", "(failed && step->continue_on_failure);", "failed;")],
-        world=(1, 100),
     ),
     "cooldown-from-start": Mutant(
         "the cooldown counts from the beginning of the last move",
         ["cooldown (9)"],
         [(CORE + "verdict/recent_moves.c", "s->last_move_end_ms = committed_time_nonzero(state);",
           "s->last_move_end_ms = s->execution.start_ms + 1;")],
-        world=(4, 100),
         options=("--staged", "decisions"),
     ),
     "cooldown-of-a-switchover": Mutant(
         "what a person moved holds the next failover up",
         ["cooldown (9)", "a failure is followed by a move (22)", "users are brought to a region that can serve them (22)"],
         [(CORE + "verdict/recent_moves.c", "        if (execution->automatic) {", "        if (true) {")],
-        world=(3, 150),
     ),
     "max-moves-ignored": Mutant(
         "a service moves by itself as often as it likes",
@@ -91,7 +81,6 @@ MUTANTS |= {
         [(CORE + "apply/decide.c", "state->spec.services[service].policy.max_moves;",
           "state->spec.services[service].policy.max_moves + 99;"),
          (CORE + "verdict/gates.c", "make_gate_reading(moves < limit ||", "make_gate_reading(moves < limit + 99 ||")],
-        world=(31, 150),
         options=("--with", "setbacks,repair"),
     ),
     "approval-kept": Mutant(
@@ -104,7 +93,6 @@ MUTANTS |= {
           "    service->suspect.approved_to = was.approved_to;\n"),
          (CORE + "apply/facts.c", "    memset(&s->suspect, 0, sizeof s->suspect);\n",
           "    s->suspect.open = false;\n")],
-        world=(3, 150),
         options=("--with", "advise"),
     ),
     "approval-of-old-epoch": Mutant(
@@ -113,7 +101,6 @@ MUTANTS |= {
         [(CORE + "apply/operator_commands.c",
           "    if (c->epoch != s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =",
           "    if (c->epoch > s->epoch + 1) {\n        return CORE_CHANGED;\n    }\n    uint32_t to =")],
-        world=(3, 150),
         options=("--with", "advise"),
     ),
     "lease-from-reply": Mutant(
@@ -121,7 +108,6 @@ MUTANTS |= {
         ["one holder of a lease (2)"],
         [("coordinator/endpoints/lease_asks.c", "        lease->until_ms = asked_ms + grant->length_ms;",
           "        lease->until_ms = now_ms + 0 * asked_ms + grant->length_ms;")],
-        world=(6, 100),
         options=("--staged", "handovers", "--with", "lease"),
     ),
     "confirm-by-clock": Mutant(
@@ -132,7 +118,6 @@ MUTANTS |= {
           "    uint64_t now_ms = clock_wall_ms(observer->clock);\n    struct seen_window kept"),
          ("coordinator/probe/opinions.c", "now_ms - seen->seen_ms",
           "clock_wall_ms(observer->clock) - seen->seen_ms")],
-        world=(6, 150),
         options=("--staged", "clock-steps"),
     ),
     "no-read": Mutant(
@@ -142,7 +127,6 @@ MUTANTS |= {
           "    case STEP_ATTEMPTED:\n        return EFFECT_ATTEMPT;\n    case STEP_ACCEPTED:"),
          (CORE + "pending.c", "    if (!closing && !cancelled && as_before) {",
           "    if (!closing && !cancelled) {")],
-        world=(4, 150),
         options=("--wild",),
     ),
     "no-burn": Mutant(
@@ -152,7 +136,6 @@ MUTANTS |= {
           "    return ACTION_BURN;",
           "    *why = \"mutant\";\n    return ACTION_REFUSED;"),
          (CORE + "apply/step.c", "return is_burnt || unsent;", "return true;")],
-        world=(170, 150),
         options=("--wild",),
     ),
     "debt-forgotten": Mutant(
@@ -160,7 +143,6 @@ MUTANTS |= {
         ["nothing of an older epoch (13, 16)"],
         [(CORE + "apply/operator_commands.c", "if (step_is(step->kind, CLASS_FENCED) && step->attempts > 0) {",
           "if (step->kind == STEP_KIND_COUNT) {")],
-        world=(1, 150),
         options=("--staged", "late-requests"),
     ),
     "done-before-insync": Mutant(
@@ -168,7 +150,6 @@ MUTANTS |= {
         ["done is done (14)"],
         [(CORE + "pending.c", 'not in sync yet";\n        return ACTION_WAIT;',
           'not in sync yet";\n        return proved;')],
-        world=(7, 100),
         options=("--staged", "late-requests"),
     ),
     "veto-ignored": Mutant(
@@ -178,7 +159,6 @@ MUTANTS |= {
           "state_override(state, OVERRIDE_VETO, name, NULL) == (const void *)1) {"),
          (CORE + "verdict/gates.c", "OVERRIDE_VETO", "OVERRIDE_KIND_COUNT"),
          (CORE + "state.c", "bool waits = execution->automatic &&", "bool waits = false &&")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "veto-tie-lost": Mutant(
@@ -189,7 +169,6 @@ MUTANTS |= {
          (CORE + "apply/step.c", "    if (error != CORE_OK || !execution->automatic) {",
           "    if (!execution->automatic) {"),
          (CORE + "state.c", "bool waits = execution->automatic &&", "bool waits = false &&")],
-        world=(4, 150),
         options=("--staged", "decisions", "--without", "crash-inside"),
     ),
     "override-ends-early": Mutant(
@@ -197,7 +176,6 @@ MUTANTS |= {
         ["none ends early (8)"],
         [(CORE + "apply/operator_commands.c", "held->until_ms > a->state->time_ms) {",
           "held->until_ms > a->state->time_ms + 10000) {")],
-        world=(4, 150),
         options=("--wild",),
     ),
     "owner-unchecked": Mutant(
@@ -205,7 +183,6 @@ MUTANTS |= {
         ["who may ask (17)"],
         [(CORE + "apply/apply.c", "!text_equal(by->owner, owner)) {",
           "owner == NULL) {")],
-        world=(5, 150),
         options=("--wild",),
     ),
     "old-probes": Mutant(
@@ -213,28 +190,24 @@ MUTANTS |= {
         ["verdict (5)"],
         [(CORE + "apply/decide.c", "cited->first_index >= suspect->index &&", ""),
          (CORE + "verdict/policy.c", "first_index", "last_index")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "failure-stands-for-ever": Mutant(
         "a failed probe is evidence although the next result is overdue",
         ["verdict (5)"],
         [("coordinator/probe/opinions.c", "<= opinion->evidence_until_ms;", "<= opinion->evidence_until_ms + 600000;")],
-        world=(6, 150),
         options=("--story", "third"),
     ),
     "failure-from-before-rejoining": Mutant(
         "a probe that failed before the election, or while its node was silent, is evidence",
         ["verdict (5)"],
         [("coordinator/probe/opinions.c", "opinion->last_start_index >= observer->rejoined_index &&", "")],
-        world=(11, 100),
         options=("--wild",),
     ),
     "failure-from-own-outage": Mutant(
         "a probe that failed while its node didn't reach its control hosts is evidence afterwards",
         ["verdict (5)"],
         [("coordinator/probe/opinions.c", "observer->unmasked_ms = now_ms;", "(void)now_ms;")],
-        world=(2, 100),
         options=("--story", "way-out"),
     ),
     "slow-probes-never-count": Mutant(
@@ -242,7 +215,6 @@ MUTANTS |= {
         ["status keeps its promise (34)"],
         [("coordinator/probe/opinions.c", "FEATURE_LASTING_EVIDENCE) && opinion->has_evidence",
           "FEATURE_LASTING_EVIDENCE) && false && opinion->has_evidence")],
-        world=(6, 100),
         options=("--story", "paces"),
     ),
     "promise-without-time-outs": Mutant(
@@ -250,7 +222,6 @@ MUTANTS |= {
         ["status keeps its promise (34)"],
         [(CORE + "verdict/pace.c", "pace_results_ms(check->interval_ms, check->timeout_ms, check->fall)",
           "pace_results_ms(check->interval_ms, 0, check->fall) + check->timeout_ms")],
-        world=(6, 100),
         options=("--story", "paces"),
     ),
     "silence-is-down": Mutant(
@@ -264,7 +235,6 @@ MUTANTS |= {
           "votes_tally(state, region, nodes_down_ignoring_tick | ~0U)"),
          (CORE + "apply/decide.c", "return down_since && fresh ? CORE_OK : CORE_EVIDENCE;",
           "return down_since && fresh ? CORE_OK : CORE_OK;")],
-        world=(1, 100),
         options=("--without-standings",),
     ),
     "half-confirm": Mutant(
@@ -273,14 +243,12 @@ MUTANTS |= {
         [(CORE + "apply/decide.c", "suspect_age_ms >= confirm_ms;", "suspect_age_ms >= confirm_ms / 2;"),
          (CORE + "verdict/steady.c", "confirm_ms = state->spec.services[service].policy.confirm_ms;",
           "confirm_ms = state->spec.services[service].policy.confirm_ms / 2;")],
-        world=(3, 100),
         options=("--wild",),
     ),
     "one-clock": Mutant(
         "one clock moves committed time",
         ["committed time (18)"],
         [(CORE + "apply/facts.c", "c->count, majority(c->count) - 1)", "c->count, 0)")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "not-idempotent": Mutant(
@@ -288,7 +256,6 @@ MUTANTS |= {
         ["commands are idempotent (17)"],
         [(CORE + "apply/apply.c", "        return origin->sequence == client->sequence  ? CORE_DUPLICATE\n",
           "        return origin->sequence == client->sequence  ? CORE_OK\n")],
-        world=(1, 150),
         options=("--wild",),
     ),
     "answers-forgotten": Mutant(
@@ -297,7 +264,6 @@ MUTANTS |= {
         [(CORE + "apply/apply.c", "    if (oldest->index > state->client_floor) {\n",
           "    if (oldest->index == UINT64_MAX) {\n")],
         small_limits=True,
-        world=(14, 150),
         options=("--wild",),
     ),
     "window-off-by-one": Mutant(
@@ -306,21 +272,18 @@ MUTANTS |= {
         [(CORE + "apply/apply.c", "    return origin->known_index < state->client_floor ?",
           "    return origin->known_index + 1 < state->client_floor ?")],
         small_limits=True,
-        world=(4, 300),
         options=("--staged", "laggards", "--without", "crash,disk-slow,link-slow,leader-transfer"),
     ),
     "lease-after-decide": Mutant(
         "the old region is granted a lease while it is left",
         ["liveness (16, 22)"],
         [(CORE + "lease.c", "&& execution->to != s->active &&", "&& false &&")],
-        world=(14, 100),
         options=("--wild",),
     ),
     "lease-after-promotion": Mutant(
         "the old region is granted a lease although a primary may be elsewhere",
         ["no lease beside a promotion (36)"],
         [(CORE + "lease.c", " && !leaves &&\n                   !s->promoted_away;", " && !leaves;")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "lease-not-outlasted": Mutant(
@@ -328,7 +291,6 @@ MUTANTS |= {
         ["one holder of a lease (2)"],
         [("coordinator/main/wiring.c", "    return leases_wait_ms(&node->leases,",
           "    (void)service;\n    return 0 * leases_wait_ms(&node->leases,")],
-        world=(7, 100),
         options=("--wild",),
     ),
     "epoch-reused": Mutant(
@@ -338,7 +300,6 @@ MUTANTS |= {
           "    s->epoch += epoch > 0 && s->epoch % 3 != 2;\n    execution->epoch = s->epoch;\n"),
          (CORE + "apply/decide.c", "!epoch_is_right(state, s, c)) {",
           "(c->epoch == s->epoch + 99 && !epoch_is_right(state, s, c))) {")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "state-differs": Mutant(
@@ -346,7 +307,6 @@ MUTANTS |= {
         ["one state a command (19)"],
         [(CORE + "apply/facts.c", "    state->tick_index = a->index;\n",
           "    static uint64_t memory;\n    state->tick_index = a->index - (++memory % 97 == 0);\n")],
-        world=(2, 100),
         options=("--wild",),
     ),
     "words-too-early": Mutant(
@@ -354,7 +314,6 @@ MUTANTS |= {
         ["endpoints say what is committed (20)"],
         [("coordinator/endpoints/view.c", "    view->has_state = facts_give_routes(facts) && state->spec_index != 0;",
           "    view->has_state = state->spec_index != 0;")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "repeated-after-long": Mutant(
@@ -362,7 +321,6 @@ MUTANTS |= {
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/endpoints/routes.c", "started) >= ROUTES_AWAY_MAX_MS) {",
           "started) >= 10 * ROUTES_AWAY_MAX_MS) {")],
-        world=(11, 150),
         options=("--staged", "restarts-alone"),
     ),
     "repeated-at-once": Mutant(
@@ -370,7 +328,6 @@ MUTANTS |= {
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/endpoints/restart.c", "began_ms < ROUTES_ALONE_MS) {",
           "began_ms < ROUTES_ALONE_MS / 5) {")],
-        world=(1, 100),
         options=("--staged", "restarts-alone"),
     ),
     "repeated-from-log": Mutant(
@@ -378,7 +335,6 @@ MUTANTS |= {
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/endpoints/routes.c", "    if (!text_equal(record->answers, logged)) {",
           "    if (logged == NULL) {")],
-        world=(1, 150),
         options=("--staged", "restarts-alone"),
     ),
     "shown-before-stored": Mutant(
@@ -386,7 +342,6 @@ MUTANTS |= {
         ["a restarted node repeats its last answers only (20)"],
         [("coordinator/endpoints/restart.c", "    if (status.durable_log_index < restart->newest_log_index) {",
           "    if (status.last_log_index < restart->newest_log_index) {")],
-        world=(3, 150),
         options=("--staged", "restarts-alone"),
     ),
     "silent-without-quorum": Mutant(
@@ -394,7 +349,6 @@ MUTANTS |= {
         ["endpoints say what is committed (20)"],
         [("coordinator/endpoints/paths.c", "    if (view == NULL || !view->has_state) {",
           "    if (view == NULL || !view->has_state || !age_is_recent(scene)) {")],
-        world=(2, 100),
         options=("--wild",),
     ),
     "shown-too-early": Mutant(
@@ -403,7 +357,6 @@ MUTANTS |= {
         [("coordinator/endpoints/view.c", "    to->active = service->adopted ? service->active : NONE_INDEX;",
           "    bool moves = execution_is_open(&service->execution);\n"
           "    to->active = !service->adopted ? NONE_INDEX : moves ? service->execution.to : service->active;")],
-        world=(1, 100),
         options=("--wild",),
     ),
     "force-released": Mutant(
@@ -411,14 +364,12 @@ MUTANTS |= {
         ["one voter changes at a time", "a forced config is not undone (13)", "chain of fences (13)"],
         [(CORE + "execution.c", "    {STEP_ATTEMPTED, ON_RELEASE, STEP_RELEASED, NOT(CLASS_ONCE), NULL,",
           "    {STEP_ATTEMPTED, ON_RELEASE, STEP_RELEASED, ANY, NULL,")],
-        world=(6, 150),
         options=("--staged", "late-released"),
     ),
     "rule-before-level": Mutant(
         "a newer version's rule holds before the group is at its level",
         ["one state a command (19)"],
         [(CORE + "apply/operator_commands.c", "state_has(state, FEATURE_LONG_REASONS) &&", "")],
-        world=(7, 150),
         options=("--wild",),
     ),
     "role-unchecked": Mutant(
@@ -426,7 +377,6 @@ MUTANTS |= {
         ["who may ask (17)"],
         [(CORE + "apply/apply.c", "error = origin->role != ROLE_NODE && origin->role >= command_least_role(a->command->kind)",
           "error = origin->role >= ROLE_NONE")],
-        world=(1, 150),
         options=("--wild",),
     ),
     "minor-check": Mutant(
@@ -434,7 +384,6 @@ MUTANTS |= {
         ["verdict (5)"],
         [("coordinator/probe/debounce.c", "    return check->critical && !check->is_common;",
           "    return !check->is_common;")],
-        world=(9, 100),
         options=("--wild",),
     ),
     "switch-without-copies": Mutant(
@@ -443,7 +392,6 @@ MUTANTS |= {
         [(CORE + "plan.c", "before | lease | capacity);", "before | lease);"),
          (CORE + "plan.c", "    return !must || needs_all(needs, facts->steps[STEP_CAPACITY]);",
           "    return true || !must || needs_all(needs, facts->steps[STEP_CAPACITY]);")],
-        world=(9, 100),
         options=("--with", "capacity"),
     ),
     "lease-while-preparing": Mutant(
@@ -451,21 +399,18 @@ MUTANTS |= {
         ["a preparation holds up nothing (39)"],
         [(CORE + "level4_moves.c", "    return execution_is_preparing(execution) || (",
           "    return execution->of_errors && (")],
-        world=(4, 100),
         options=("--with", "capacity,lease", "--level", "4"),
     ),
     "begins-suspected": Mutant(
         "a switchover that waited for capacity begins although its region is suspected meanwhile",
         ["a preparation holds up nothing (39)"],
         [(CORE + "level4_moves.c", "    if (s->suspect.open) {", "    if (false) {")],
-        world=(8, 150),
         options=("--with", "capacity", "--level", "4"),
     ),
     "cold-unprobed": Mutant(
         "a move to a cold standby doesn't wait for its checks",
         ["a cold standby passes its checks first (24)"],
         [(CORE + "capacity.c", "    return region != NONE_INDEX && (skip", "    return false && region != NONE_INDEX && (skip")],
-        world=(1, 100),
         options=("--with", "cold"),
     ),
     "preparation-stays": Mutant(
@@ -473,7 +418,6 @@ MUTANTS |= {
         ["a failure is followed by a move (22)"],
         [(CORE + "execution.c", "    return others && execution_is_open(execution) && !execution_is_preparing(execution);",
           "    return others && execution_is_open(execution);")],
-        world=(236, 150),
         options=("--with", "capacity"),
     ),
     "cancel-awaits-copies": Mutant(
@@ -481,7 +425,6 @@ MUTANTS |= {
         ["a cancel waits for no copies (24)"],
         [(CORE + "apply/end.c",
           "has_failed || execution->phase == EXECUTION_CANCELLING;", "has_failed;")],
-        world=(33, 150),
         options=("--with", "capacity"),
     ),
     "standby-where-active": Mutant(
@@ -489,7 +432,6 @@ MUTANTS |= {
         ["capacity is lowered at rest, and elsewhere (23)"],
         [(CORE + "execution.c", "    case TO_STANDBY:\n        return to != active;",
           "    case TO_STANDBY:\n        return true;")],
-        world=(6, 100),
         options=("--with", "capacity"),
     ),
     "latch-behind-records": Mutant(
@@ -497,21 +439,18 @@ MUTANTS |= {
         ["a failure is followed by a move (22)"],
         [(CORE + "plan.c", "add_latch(spec, STEP_DNS, needs, kind, plan);",
           "add_latch(spec, STEP_DNS, needs | step_bit(plan->count - 1), kind, plan);")],
-        world=(1, 150),
         options=("--with", "latch"),
     ),
     "program-anywhere": Mutant(
         "a program runs on any node, whatever `on` says",
         ["a program starts where the spec says (26)"],
         [(CORE + "run_nodes.c", "    return named != NONE_INDEX ? named == node :", "    return named != NONE_INDEX ? true :")],
-        world=(3, 100),
         options=("--with", "runbooks"),
     ),
     "run-in-move": Mutant(
         "a run goes on while its service moves",
         ["no step starts while the service moves (27)"],
         [(CORE + "pending.c", "    return holds && execution_is_moving(execution);", "    return holds && run_moves && execution_is_moving(execution);")],
-        world=(2, 100),
         options=("--with", "runbooks"),
     ),
     "run-holds-move": Mutant(
@@ -520,14 +459,12 @@ MUTANTS |= {
         [(CORE + "apply/decide.c", "    if (!service->suspect.open ||",
           "    for (uint32_t i = 0; i < state->run_count; i++) {\n        if (state->runs[i].phase == RUN_OPEN) {\n"
           "            return CORE_IN_PROGRESS;\n        }\n    }\n    if (!service->suspect.open ||")],
-        world=(1, 60),
         options=("--with", "before-switch,long-programs,lease,third-region,repair"),
     ),
     "undecided-unpaged": Mutant(
         "an outage that the group can't confirm pages nobody",
         ["no silent outage (30)"],
         [("coordinator/explain/concerns/concerns.c", "NOW,  DOWN, ", "NOW,  NONE, ")],
-        world=(5, 100),
         options=("--wild",),
     ),
     "down-pages-once": Mutant(
@@ -538,7 +475,6 @@ MUTANTS |= {
          ("coordinator/notify/pager.c", "    bool was_begun = page->edition != 0;\n",
           "    if (key->alarm == ALARM_DOWN && pager->echo_until_ms[ALARM_DOWN] != 0) {\n        return;\n    }\n"
           "    bool was_begun = page->edition != 0;\n")],
-        world=(5, 150),
         options=("--wild",),
     ),
     "slot-again": Mutant(
@@ -546,7 +482,6 @@ MUTANTS |= {
         ["each slot begins one run (29)"],
         [(CORE + "run_slots.c", "c->choice != SLOT_NOTED && c->slot_ms <= record->slot_ms", "false"),
          (CORE + "schedule.c", "(counts && slot_ms <= record->slot_ms)", "(counts && slot_ms < record->slot_ms)")],
-        world=(1, 100),
         options=("--with", "runbooks"),
     ),
     "runbook-before-lease": Mutant(
@@ -555,21 +490,18 @@ MUTANTS |= {
         [(CORE + "plan.c", "add_before_switch(kind, before | lease, ret)", "add_before_switch(kind, before, ret)"),
          (CORE + "plan.c", "if (stage == STAGE_DATA && !needs_all(",
           "if (stage == STAGE_DATA && plan->steps[i].kind != STEP_BEFORE_SWITCH && !needs_all(")],
-        world=(1, 100),
         options=("--with", "before-switch,lease"),
     ),
     "errors-ignored": Mutant(
         "a region over its `errors` is never left",
         ["users are served"],
         [(CORE + "verdict/errors.c", "    return has_better;", "    return false && has_better;")],
-        world=(1, 100),
         options=("--story", "third"),
     ),
     "errors-anywhere": Mutant(
         "errors move a service to a region that fails just as often",
         ["users are served"],
         [(CORE + "include/core/errors.h", "#define ERRORS_BETTER_FACTOR 3", "#define ERRORS_BETTER_FACTOR 0")],
-        world=(1, 100),
         options=("--story", "both"),
     ),
     "errors-bar-the-way": Mutant(
@@ -577,42 +509,36 @@ MUTANTS |= {
         ["users are served", "standings follow the votes (38)"],
         [(CORE + "verdict/steady.c", "    return votes.down + (votes.own == OPINION_DOWN) >= votes.need;",
           "    return votes.down + votes.degraded + (votes.own >= OPINION_DEGRADED) >= votes.need;")],
-        world=(15, 100),
         options=("--story", "sick-standby"),
     ),
     "errors-before-confirm": Mutant(
         "errors move a service although no probe has failed after `confirm`",
         ["verdict (5)"],
         [("coordinator/probe/opinions.c", "        ret->first_index = ret->last_index = 0;\n", "")],
-        world=(1, 100),
         options=("--story", "third"),
     ),
     "blink-gets-users": Mutant(
         "a standby that answers for a moment gets the users",
         ["users go to a steady region (38)", "users are sent by the true health (38)"],
         [(CORE + "verdict/standing.c", "s->back_ms[region] = STEADY_UNDATED;", "s->back_ms[region] = 0;")],
-        world=(1, 60),
         options=("--story", "standby-blinks"),
     ),
     "repair-fights": Mutant(
         "records that point to a healthy region are repaired",
         ["no repair against a person (33)"],
         [(CORE + "apply/repair.c", "    if (!steady_is_voted_down(state, service, region)) {", "    if (false) {")],
-        world=(9, 100),
         options=("--staged", "old-records"),
     ),
     "repair-unlimited": Mutant(
         "records are repaired a fourth time within an hour",
         ["three repairs an hour (33)"],
         [(CORE + "apply/repair.c", "oldest_ms + REPAIR_WINDOW_MS;", "oldest_ms;")],
-        world=(2, 100),
         options=("--staged", "old-records"),
     ),
     "false-alarms-stop": Mutant(
         "five false alarms keep a service in a region that dies afterwards",
         ["users are served", "users are brought to a region that can serve them (22)"],
         [(CORE + "verdict/steady.c", "? FLAP_CONFIRM_FACTOR * confirm_ms", "? 400 * confirm_ms")],
-        world=(15, 100),
         options=("--story", "then-dead"),
     ),
 }
