@@ -1,7 +1,8 @@
-/* The token buckets of aws/budget.h. A bucket is stored as the time at which it will be full again,
- * and each request moves that time on. */
+/* Implements the token buckets of aws/budget.h. A bucket has no counter of tokens. It stores the
+ * time at which it will be full again, and each request moves that time further into the future. */
 #include "aws/budget.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/allocate.h"
@@ -15,7 +16,8 @@ struct aws_bucket {
     uint64_t full_ms;
 };
 
-/* Frees the full buckets that it passes, because they are the same as new ones. */
+/* Returns the quota's bucket, or adds a full bucket if there is none. The search also frees each
+ * full bucket that it visits, because a full bucket can be created again when it is needed. */
 static struct aws_bucket *find_bucket(struct aws_budget *budget, const struct aws_quota *quota,
                                       uint64_t now_ms) {
     char account[AWS_ACCOUNT_SIZE];
@@ -48,6 +50,7 @@ uint64_t aws_budget_take(struct aws_budget *budget, const struct aws_quota *quot
                          enum aws_need need, uint64_t now_ms) {
     static const uint64_t reserves_ms[AWS_NEED_COUNT] = {
         [AWS_NEED_READ_FOR_CHANGE] = 1500, [AWS_NEED_LOOK] = 3000};
+    assert(need < AWS_NEED_COUNT);
     unsigned per_s = quota->service->requests_per_s;
     if (per_s == 0) {
         return 0;

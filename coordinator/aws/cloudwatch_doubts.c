@@ -1,8 +1,10 @@
-/* Finds the doubts about a CloudWatch alarm (cloudwatch_doubts.h). Source: CloudWatch API
- * reference, MetricAlarm, CompositeAlarm and LogAlarm.
+/* Finds the "doubts" about a CloudWatch alarm: the reasons why its state may not reflect a region's
+ * health (cloudwatch_doubts.h). Source: CloudWatch API reference, MetricAlarm, CompositeAlarm and
+ * LogAlarm.
  *
- * Some fields need no reading. An alarm that warms up has the state INSUFFICIENT_DATA. And
- * `TreatMissingData: notBreaching` gives OK, which never counts in favour of a region. */
+ * Two settings are deliberately not examined. An alarm in its warm-up period already shows the
+ * state INSUFFICIENT_DATA. And with `TreatMissingData: notBreaching`, missing data gives the state
+ * OK, which Noctua never counts as evidence that a region is healthy. */
 #include "cloudwatch_doubts.h"
 
 #include <stdlib.h>
@@ -10,14 +12,16 @@
 
 #include "base/text.h"
 
-/* Larger numbers are ignored, so that their products fit. This is 30 days in seconds. */
+/* The largest number that is accepted from a reply, so that the product of two numbers can't
+ * overflow. It equals 30 days in seconds. */
 #define NUMBER_MAX 2592000
 
 static uint64_t greater(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-/* Returns 0 if the node has no such number. */
+/* Returns the number in the child element `name`, or 0 if that element is missing, isn't a number,
+ * or exceeds NUMBER_MAX. */
 static uint64_t read_number(const struct xml_document *reply, const struct xml_node *node,
                             const char *name) {
     uint64_t number = 0;
@@ -27,8 +31,9 @@ static uint64_t read_number(const struct xml_document *reply, const struct xml_n
 
 /* --- how long the state ALARM outlasts its cause --- */
 
-/* An alarm that needs M of N data points stays in ALARM until N - M + 1 of them are good. Returns
- * N - M. M is N if it is missing. */
+/* Returns N - M for an alarm that fires when M of its last N data points are bad. Such an alarm can
+ * stay in ALARM until N - M + 1 good points have arrived. `all_name` and `needed_name` are the XML
+ * elements that hold N and M. A missing M defaults to N. */
 static uint64_t spare_points(const struct xml_document *reply, const struct xml_node *alarm,
                              const char *all_name, const char *needed_name) {
     uint64_t all = read_number(reply, alarm, all_name);
@@ -85,7 +90,9 @@ static bool triggers_scaling(const struct xml_document *reply, const struct xml_
     return action != NULL;
 }
 
-/* A suppressor holds back only the actions. If the rule names it too, the state follows it. */
+/* Whether a composite alarm has a suppressor that doesn't affect the alarm's state. A suppressor is
+ * a second alarm that blocks only the first alarm's actions. It affects the state too only if the
+ * first alarm's AlarmRule mentions it. */
 static bool state_ignores_suppressor(const struct xml_document *reply,
                                      const struct xml_node *alarm) {
     const char *suppressor = xml_child_text_or_empty(reply, alarm, "ActionsSuppressor");
@@ -96,6 +103,7 @@ static bool state_ignores_suppressor(const struct xml_document *reply,
     return strstr(xml_child_text_or_empty(reply, alarm, "AlarmRule"), named.name) == NULL;
 }
 
+/* Whether a mere lack of traffic can put the alarm into the state ALARM, or keep it there. */
 static bool can_fire_when_idle(const struct xml_document *reply, const struct xml_node *alarm) {
     return xml_child_equals(reply, alarm, "TreatMissingData", "breaching") ||
            xml_child_equals(reply, alarm, "TreatMissingData", "ignore") ||

@@ -1,9 +1,10 @@
-/* Requests a service's `public_url` at chosen addresses (see driver/url_request.h). For each family
- * of addresses, a request looks its destination up if that is a name, and then tries the addresses
- * one after the other. */
+/* Requests a service's `public_url` at chosen addresses (see driver/url_request.h). For IPv4 and
+ * then for IPv6, a request resolves the destination if it is a DNS name, and then tries the
+ * addresses one after the other. */
 #include "driver/url_request.h"
 
 #include <arpa/inet.h>
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,16 +20,18 @@
 #define TIMEOUT_MS 10000
 #define REDIRECT_MAX 5
 #define BODY_MAX_BYTES ((size_t)64 * 1024)
-/* If any address will do, the request gives up after this many have taken no connection. */
+/* If one working address is enough, the request gives up after it has failed to connect to this
+ * many addresses. */
 #define ANY_ADDRESS_MAX 2
 #define ADDRESS_SIZE (INET6_ADDRSTRLEN + 2) /* with brackets */
 #define PATH_SIZE 1024
 
 struct url_request {
-    uv_timer_t timer; /* starts the request, outside the caller's stack */
+    uv_timer_t timer; /* defers the start until url_request_start has returned */
     struct url_client *client;
     struct name_query *query; /* NULL unless a lookup is under way */
-    /* An HTTP call can't be cancelled. If one is under way, the memory lasts until it has ended. */
+    /* An HTTP call can't be cancelled. So this struct is freed only when its timer has been closed
+     * (`is_closed`) and no HTTP call is under way (`is_calling`). */
     bool is_calling, is_closed;
     url_request_cb on_done; /* NULL once the request is cancelled */
     void *context;
@@ -38,10 +41,10 @@ struct url_request {
     char destinations[URL_FAMILY_COUNT][RECORD_VALUE_SIZE];
     struct url_finding findings[URL_FAMILY_COUNT];
 
-    /* The try that is under way. */
+    /* The state of the current attempt. */
     enum url_family family;
     bool needs_every_address;
-    uint16_t position; /* of `address` in the family's destination */
+    uint16_t position; /* the index of `address` among the lines of the destination */
     char address[ADDRESS_SIZE];
     uint32_t redirect_count;
 };
@@ -64,6 +67,7 @@ static void on_timer_closed(uv_handle_t *handle) {
 }
 
 void url_request_cancel(struct url_request *request) {
+    assert(!uv_is_closing((uv_handle_t *)&request->timer));
     if (request->query != NULL) {
         name_query_cancel(request->query);
     }
@@ -73,7 +77,7 @@ void url_request_cancel(struct url_request *request) {
 
 static void finish(struct url_request *request) {
     url_request_cb on_done = request->on_done;
-    url_request_cancel(request); /* the memory lasts until a later iteration of the loop */
+    url_request_cancel(request); /* frees `request` only in a later iteration of the loop */
     on_done(request->context, request->findings);
 }
 
@@ -110,7 +114,8 @@ static enum url_outcome judge_response(const struct url_request *request,
     return matches ? URL_WORKS : URL_BODY;
 }
 
-/* Whether `url` is an http or https URL of this host, without a user. */
+/* Whether `url` is an http or https URL whose host is `host`. A URL with a user name gives
+ * false. */
 static bool is_of_host(const char *url, const char *host) {
     size_t scheme = strncasecmp(url, "https://", 8) == 0  ? 8
                     : strncasecmp(url, "http://", 7) == 0 ? 7
@@ -126,8 +131,9 @@ static bool is_of_host(const char *url, const char *host) {
 
 /* --- trying the addresses of one family --- */
 
-/* Stores the address at this position of the family's destination in request->address, as a URL
- * writes it. Returns false if there is no address of the family at that position. */
+/* Selects the address on line `position` of the current family's destination, and stores it in
+ * request->address, with brackets if it is IPv6. Returns false if that line is missing or isn't an
+ * address of the current family. */
 static bool choose_address(struct url_request *request, uint16_t position) {
     const char *line = request->destinations[request->family];
     bool is_ipv6 = request->family == URL_IPV6;
@@ -164,6 +170,7 @@ static void call(struct url_request *request, const char *url) {
         .first_bytes = BODY_MAX_BYTES,
         .tls = &tls,
     };
+    assert(!request->is_calling);
     request->is_calling = true;
     http_client_send(request->client->http, &http, on_response, request);
 }
@@ -225,7 +232,8 @@ static void try_family(struct url_request *request, enum url_family family) {
         request->needs_every_address = request->effort != URL_ANY_ADDRESS;
         call(request, request->url.url);
     } else if (destination[0] == '\0' || is_address(destination)) {
-        /* An address of the other family gets here if the URL's host is an address. */
+        /* Skip this family. The destination can be an address of the other family if the URL's host
+         * is an IP address. */
         end_family(request, (struct url_finding){.outcome = URL_NOT_TRIED});
     } else {
         request->query = name_query_resolve(
@@ -236,7 +244,8 @@ static void try_family(struct url_request *request, enum url_family family) {
 
 /* --- starting --- */
 
-/* Reads the file `ca` anew for each request, so that a changed file needs no restart. */
+/* Reads the CA certificates from url.ca_file into request->ca, and returns false on failure. The
+ * file is read again for each request, so that a change takes effect without a restart. */
 static bool read_ca(struct url_request *request) {
     const char *name = request->url.ca_file;
     char path[PATH_SIZE] = "";
@@ -264,7 +273,7 @@ static void on_start(uv_timer_t *timer) {
     struct error error;
     if (client->http == NULL &&
         http_client_create(client->loop, client->clock, NULL, &client->http, &error) != ERROR_OK) {
-        finish(request); /* memory is short, and nothing was tried */
+        finish(request); /* out of memory: report that no address was tried */
     } else if (request->url.ca_file[0] != '\0' && !read_ca(request)) {
         request->findings[URL_IPV4].outcome = URL_NO_CA;
         finish(request);

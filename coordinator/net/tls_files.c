@@ -1,5 +1,6 @@
-/* Finds the files of an identity in its directory, under Noctua's names or those of a Kubernetes
- * TLS Secret, and tells when they have changed (see net/tls.h). */
+/* Finds the certificate, key, CA and CRL files in a TLS directory, and detects when they have
+ * changed (see net/tls.h). The files may have Noctua's own names, or the names that a Kubernetes
+ * TLS Secret uses. */
 #include <errno.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -24,7 +25,8 @@ static bool join(char path[PATH_MAX], const char *directory, const char *name) {
     return length > 0 && length < PATH_MAX;
 }
 
-/* A file that can't be examined counts as present, so that reading it reports the cause. */
+/* Returns false only if the file is known not to exist. After any other error it returns true, so
+ * that the caller tries to read the file and reports the real cause. */
 static bool is_present(const char *directory, const char *name) {
     char path[PATH_MAX];
     struct stat status;
@@ -62,8 +64,9 @@ void tls_files_tell_of_other_kind(const char *directory, enum tls_kind kind, str
     }
 }
 
-/* Returns the holder's certificate in the file, which the caller must free. Returns NULL if the
- * file has no certificate that names a holder. */
+/* Returns the first certificate in the file, and stores the node or user that it identifies in
+ * *ret_holder. The caller must free the certificate. Returns NULL if the file can't be read, or if
+ * the certificate identifies no node or user. */
 static X509 *read_holder(const char *path, struct tls_peer *ret_holder) {
     STACK_OF(X509) *chain = NULL;
     struct error unused;
@@ -109,7 +112,7 @@ uint64_t tls_directory_stamp(const char *directory, enum tls_kind kind) {
     const char *const names[] = {own->ca,         own->certificate, own->key,
                                  crl_name,        secret_names.ca,  secret_names.certificate,
                                  secret_names.key};
-    uint64_t stamp = UINT64_C(0xcbf29ce484222325); /* FNV-1a, on whole numbers */
+    uint64_t stamp = UINT64_C(0xcbf29ce484222325); /* FNV-1a, over 64-bit words instead of bytes */
     for (size_t i = 0; i < ARRAY_LENGTH(names); i++) {
         char path[PATH_MAX];
         struct stat status;

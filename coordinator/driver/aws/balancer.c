@@ -14,7 +14,8 @@
 /* Each of the two APIs allows 10 requests a second by default. */
 #define REQUESTS_PER_S 7
 
-/* The names in which the APIs for target groups and for Classic Load Balancers differ. */
+/* The names of actions, parameters and XML elements that differ between the API for target groups
+ * and the API for Classic Load Balancers. */
 struct dialect {
     struct aws_service service;
     const char *version, *action, *parameter, *result, *list, *healthy;
@@ -43,14 +44,14 @@ static const struct dialect classic = {
     .healthy = "InService",
 };
 
-/* Returns the dialect of the balancer that is to answer next. */
+/* Returns the API dialect of the first balancer whose answer hasn't been read yet. */
 static const struct dialect *next_dialect(const struct balancers *balancers) {
     assert(balancers->answer_count < balancers->count);
     const char *name = balancers->all[balancers->answer_count].name;
     return text_starts_with(name, "arn:") ? &target_groups : &classic;
 }
 
-/* --- what is to be asked --- */
+/* --- collecting the balancers, and writing the requests --- */
 
 static void note_too_many(struct balancers *balancers, int most, const char *what) {
     (void)snprintf(balancers->trouble, sizeof balancers->trouble,
@@ -126,6 +127,8 @@ static struct balanced_instance *find_instance(struct balancers *balancers, cons
     return NULL;
 }
 
+/* Counts the healthy and unhealthy targets in one balancer's answer, and advances to the next
+ * balancer. `item` is the first target in the answer. Draining targets aren't counted. */
 static void read_targets(const struct xml_document *xml, const struct xml_node *item,
                          struct balancers *balancers) {
     const struct dialect *dialect = next_dialect(balancers);
@@ -192,7 +195,8 @@ static uint32_t lesser(uint32_t a, uint32_t b) {
     return a < b ? a : b;
 }
 
-/* Adds up the weights of the instances that every balancer in `used` calls healthy. */
+/* Adds up the weights of the instances that are healthy in all of the balancers in the bit mask
+ * `used`. */
 static uint32_t count_instances(const struct balancers *balancers, uint32_t used) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < balancers->instance_count; i++) {
@@ -202,14 +206,17 @@ static uint32_t count_instances(const struct balancers *balancers, uint32_t used
     return count;
 }
 
-/* Returns how many of the `running` tasks are certain to be healthy in this balancer. Its targets
- * don't say which service they belong to. But ECS registers a task before it runs, so at worst each
- * unhealthy target is one of the running tasks. This keeps the healthy targets of another service
- * from standing in for tasks that are still starting. */
+/* Returns how many of the ECS service's `running` tasks are certain to be healthy in this balancer.
+ * The balancer doesn't say which service a target belongs to, so its healthy targets may be another
+ * service's. But ECS registers each task with the balancer before the task counts as running. So
+ * the worst case is that every unhealthy target is one of this service's running tasks, and the
+ * remaining tasks are healthy. */
 static uint32_t count_tasks(const struct balancer *balancer, uint32_t running) {
     return lesser(balancer->healthy, running - lesser(running, balancer->unhealthy));
 }
 
+/* Returns how many of the `running` copies are healthy in every balancer that is in use. Of the two
+ * target groups of a blue/green deployment, the group with more healthy tasks counts. */
 static uint32_t count_healthy(const struct balancers *balancers, uint32_t running) {
     uint32_t used = 0;
     uint32_t tasks = running;
@@ -244,14 +251,16 @@ void balancers_judge(const struct balancers *balancers, bool rehearses,
     bool has_count = trouble[0] == '\0';
     copies->lacks_ready = !has_count && running > 0;
     copies->ready = !has_count ? 0 : count_healthy(balancers, running);
+    assert(copies->ready <= running);
     copies->unconfirmed = running - copies->ready;
-    /* Without the balancers' answer, a failover waits for the platform's count and no longer. */
+    /* If the balancers can't provide a count, report the capacity as stuck once the platform runs
+     * all requested copies. A failover then stops waiting for a confirmation that won't come. */
     copies->is_stuck = copies->is_stuck || (copies->lacks_ready && running >= copies->asked);
     if (!has_count && rehearses) {
         driver_caution(seen, "no copy would count as ready, so a switchover would stop: %s",
                        trouble);
     } else if (copies->obstacle[0] != '\0') {
-        return; /* why copies don't start matters more */
+        return; /* keep the existing obstacle: why copies don't start is more important */
     } else if (!has_count) {
         (void)TEXT_COPY(copies->obstacle, trouble);
     } else if (copies->ready < lesser(running, copies->asked)) {

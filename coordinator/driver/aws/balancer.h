@@ -1,9 +1,11 @@
-/* Counts the copies of an ECS service or Auto Scaling group that its load balancers call healthy,
- * for `ready_by: load_balancer`. A "balancer" here is a target group or a Classic Load Balancer.
+/* Counts the copies of an ECS service or Auto Scaling group that its load balancers report as
+ * healthy, for `ready_by: load_balancer`. A "balancer" here is a target group or a Classic Load
+ * Balancer.
  *
- * The kind of capacity adds the balancers that it finds in AWS's answers, and an Auto Scaling group
- * also adds its instances. scaler.c then sends one request for each balancer. All functions are
- * pure. Source: Elastic Load Balancing API references, versions 2015-12-01 and 2012-06-01. */
+ * While ecs.c and autoscaling.c parse AWS's answers, they add the balancers that they find, and
+ * autoscaling.c also adds the group's instances. scaler.c then sends one request for each balancer.
+ * No function here does I/O. Source: Elastic Load Balancing API references, versions 2015-12-01 and
+ * 2012-06-01. */
 #ifndef DRIVER_AWS_BALANCER_H
 #define DRIVER_AWS_BALANCER_H
 
@@ -14,10 +16,11 @@
 
 struct balancer {
     char name[256]; /* a target group's ARN, or a Classic Load Balancer's name */
-    /* True for the second target group of an ECS blue/green deployment. The tasks that serve are
-     * either in this one, or in the one before it. */
+    /* True for the second target group of an ECS blue/green deployment. The tasks that serve users
+     * are either in this group, or in the previous element of balancers.all. */
     bool is_alternate;
-    /* True if the target group has targets, but no load balancer uses it. It checks no health. */
+    /* True if the target group has targets, but no load balancer uses the group. AWS doesn't check
+     * the health of such a group's targets. */
     bool is_idle;
     /* The numbers of targets that are healthy, and that are neither healthy nor draining. */
     uint32_t healthy, unhealthy;
@@ -29,7 +32,8 @@ struct balanced_instance {
     uint32_t healthy_in; /* a bit for each balancer that calls the instance healthy */
 };
 
-/* All zeros is the empty state. */
+/* The balancers of one capacity, and their answers so far. A zeroed struct is empty and ready for
+ * use. */
 struct balancers {
     uint32_t count, answer_count, instance_count;
     struct balancer all[BALANCER_MAX];
@@ -38,21 +42,24 @@ struct balancers {
     struct balanced_instance instances[BALANCED_INSTANCE_MAX];
 };
 
-/* These two do nothing if `balancers` is NULL. */
+/* Add a balancer, or an instance of an Auto Scaling group. Both functions do nothing if `balancers`
+ * is NULL. If the array is full, they record that in `trouble`. */
 void balancers_add(struct balancers *balancers, const char *name, bool is_alternate);
 void balancers_add_instance(struct balancers *balancers, const char *id, uint32_t weight);
 
 /* Writes the request for the next balancer. Returns false if there is nothing left to ask. */
 bool balancers_ask(const struct balancers *balancers, struct scaler_request *request);
-/* Parses the answer to that request. */
+/* Parses the answer to the request that balancers_ask wrote last. */
 enum error_code balancers_hear(struct balancers *balancers, const char *body, size_t size_bytes,
                                struct error *error);
-/* Records that the request has failed. No further balancer is asked. */
+/* Records that the request from balancers_ask has failed. No further balancer is asked. */
 void balancers_fail(struct balancers *balancers, const struct error *error);
 
-/* Replaces the platform's count of ready copies in `seen` with the balancers' count. If there is no
- * such count, no copy is ready. The reason is then a caution if `rehearses` is true, because it
- * doesn't keep copies from starting, and otherwise the obstacle. */
+/* Replaces the platform's count of ready copies in `seen` with the number of copies that the
+ * balancers report as healthy. If the balancers can't provide that number, no copy counts as ready,
+ * and the reason is stored as the obstacle unless there already is one. In a rehearsal
+ * (`rehearses`), the reason is only added as a caution, because it wouldn't keep copies from
+ * starting. */
 void balancers_judge(const struct balancers *balancers, bool rehearses, struct capacity_seen *seen);
 
 #endif

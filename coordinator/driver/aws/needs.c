@@ -1,5 +1,5 @@
-/* Lists what a node needs to ask the load balancers of an ECS service or Auto Scaling group.
- * ecs/needs.c and autoscaling/needs.c call this (place.h). */
+/* Lists the IAM permissions and the host that a node needs to query the load balancers of an ECS
+ * service or Auto Scaling group. ecs/needs.c and autoscaling/needs.c call this (place.h). */
 #include "driver/needs.h"
 
 #include <stddef.h>
@@ -7,7 +7,8 @@
 #include "place.h"
 
 void aws_balancer_needs(const struct needs *needs, const struct aws_location *location) {
-    /* These actions can't be limited to a resource. The first is for Classic Load Balancers. */
+    /* IAM can't restrict these actions to a resource. DescribeInstanceHealth is for Classic Load
+     * Balancers, and DescribeTargetHealth is for target groups. */
     needs_aws(needs, &(struct aws_need){location->role, location->external_id,
                                         .actions = {"elasticloadbalancing:DescribeInstanceHealth",
                                                     "elasticloadbalancing:DescribeTargetHealth"},

@@ -23,7 +23,9 @@ struct request_queue {
     void *context;
 };
 
-/* Serves the requests of all queues. A queue's timer runs while it has a request of its own. */
+/* Sends each waiting request that the quota now allows, or whose deadline has passed. All queues of
+ * a budget share one list, so this also sends other queues' requests. The timer is restarted only
+ * if a request of this timer's own queue is still waiting. */
 static void send_allowed(uv_timer_t *timer) {
     struct request_queue *queue = timer->data;
     uint64_t now_ms = clock_boottime_ms(queue->clock);
@@ -90,7 +92,8 @@ void request_queue_note_throttled(struct request_queue *queue,
     }
 }
 
-/* Returns the index of the region's entry, or else of the entry that was used least recently. */
+/* Returns the index of the region's entry in queue->regions. If the region has no entry, returns
+ * the index of the entry that was updated least recently, which the caller may reuse. */
 static size_t find_region(const struct request_queue *queue, const char *region) {
     size_t oldest = 0;
     for (size_t i = 0; i < REGION_MAX; i++) {
@@ -108,8 +111,9 @@ static void note_moving(struct request_queue *queue, const char *region) {
     entry->moved_ms = clock_boottime_ms(queue->clock);
 }
 
-/* The success also counts for another driver that waits for the same API. It says nothing of the
- * APIs that only the other driver uses. */
+/* Records the progress in this queue, and also in each other queue that has a request waiting for
+ * the same API in the same region. Queues that wait only for other APIs are skipped, because this
+ * success doesn't show that those APIs work. */
 void request_queue_note_success(struct request_queue *queue, const struct queued_request *request) {
     const struct aws_quota *quota = &request->quota;
     if (!request->has_waited || queue->budget == NULL) {
@@ -140,6 +144,7 @@ struct request_queue *request_queue_create(uv_loop_t *loop, const struct clock *
 }
 
 void request_queue_stop(struct request_queue *queue) {
+    assert(queue->budget != NULL);
     struct queued_request *own = NULL;
     struct queued_request **own_end = &own;
     struct queued_request **link = &queue->budget->waiting;

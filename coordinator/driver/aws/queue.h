@@ -1,11 +1,11 @@
-/* Holds the requests of scaler.c back until the account's quota allows them (aws/budget.h). When
- * many services leave a region together, their steps would otherwise send hundreds of requests a
- * second, and AWS would refuse the changes along with the reads.
+/* Delays the requests of scaler.c until the account's quota allows them (aws/budget.h). When many
+ * services leave a region together, their steps would otherwise send hundreds of requests a second,
+ * and AWS would throttle the changes along with the reads.
  *
- * Among requests of the same need, that of the oldest operation goes first. So operations end one
- * after the other, instead of all together at the end. Each driver has a queue, but the queues of
- * one budget keep their requests in one list, because ECS services and Auto Scaling groups both ask
- * the load balancers. */
+ * Among requests of the same priority (enum aws_need), the request of the oldest operation goes
+ * first. So operations finish one after the other, instead of all finishing late. Each driver has
+ * its own queue. But all queues of a budget keep their requests in one shared list, because the
+ * drivers for ECS and for Auto Scaling compete for the quota of the load balancers' API. */
 #ifndef DRIVER_AWS_QUEUE_H
 #define DRIVER_AWS_QUEUE_H
 
@@ -14,17 +14,17 @@
 #include "aws/budget.h"
 #include "base/clock.h"
 
-/* An operation embeds one of these, zeroed, and uses it for each of its requests. Times are
- * CLOCK_BOOTTIME. */
+/* A request's entry in the queue. Each operation of the driver embeds one such struct, initially
+ * zeroed, and reuses it for each of its requests. Times are CLOCK_BOOTTIME. */
 struct queued_request {
     struct aws_quota quota;
     enum aws_need need;
     uint64_t begun_ms; /* when the operation began */
-    /* After this time the request leaves the queue at no cost, because its sender will drop it. It
-     * is 0 if there is no deadline. */
+    /* After this time, the queue passes the request to `send` without charging the quota, because
+     * `send` will then discard the request. 0 means that there is no deadline. */
     uint64_t deadline_ms;
 
-    /* The queue's own members. */
+    /* The remaining members are private to queue.c. */
     struct queued_request *next;
     struct request_queue *queue;
     bool has_waited;
@@ -35,24 +35,31 @@ typedef void (*request_send_cb)(struct queued_request *request);
 
 struct request_queue *request_queue_create(uv_loop_t *loop, const struct clock *clock,
                                            struct aws_budget *budget, request_send_cb send);
-/* `send` is called once for the request, from the loop. */
+/* Queues the request. When its turn comes, the queue calls `send` for it once, from the event loop.
+ * A stopped queue calls `send` immediately. */
 void request_queue_add(struct request_queue *queue, struct queued_request *request);
-/* Makes the request late, and so also the later ones of its operation. It needn't be waiting. */
+/* Moves the request's deadline into the past, so that it leaves the queue without waiting for the
+ * quota. Later requests of the same operation inherit that deadline. The request doesn't have to be
+ * in the queue now. */
 void request_queue_expire(struct request_queue *queue, struct queued_request *request);
 
-/* Notes that the reply to the request has described an object of this account, which may be "". */
+/* Learns the node's own AWS account from a reply. `account` owns the object that the reply to
+ * `request` described, or is "" if unknown. Does nothing if the request used an IAM role. */
 void request_queue_note_account(struct request_queue *queue, const struct queued_request *request,
                                 const char *account);
 /* The account of the node's own identity, or "" if no reply has shown it. */
 const char *request_queue_own_account(const struct request_queue *queue);
+/* Empties the request's token bucket, because AWS has throttled the request. */
 void request_queue_note_throttled(struct request_queue *queue,
                                   const struct queued_request *request);
-/* Notes that the request's operation has succeeded. */
+/* Records that the request's operation has succeeded, for request_queue_moved_ms. */
 void request_queue_note_success(struct request_queue *queue, const struct queued_request *request);
-/* See `queue_moved_ms` in driver/capacity.h. */
+/* Returns when an operation in the region last succeeded after waiting in the queue, or 0 if none
+ * has. See `queue_moved_ms` in driver/capacity.h. */
 uint64_t request_queue_moved_ms(const struct request_queue *queue, const char *region);
 
-/* Calls `send` at once for this queue's waiting and later requests, and stops using the budget. */
+/* Stops limiting the rate: calls `send` immediately for this queue's waiting requests, and for any
+ * that are added later. The queue no longer accesses the budget. Call this only once. */
 void request_queue_stop(struct request_queue *queue);
 /* Frees a stopped queue, and calls on_closed from the loop. */
 void request_queue_close(struct request_queue *queue, void (*on_closed)(void *context),

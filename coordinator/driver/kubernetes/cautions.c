@@ -1,6 +1,7 @@
-/* Finds the reasons why a raise that the API accepts may still give users too few pods: another
- * controller undoes it, other pods serve the users, or new pods count too early. The dry run shows
- * none of these. kubernetes_add_cautions is documented in want.h. */
+/* Finds the reasons why scaling a workload up (a "raise") may leave users with too few pods, even
+ * though the Kubernetes API accepts it: another controller undoes the change, other pods serve the
+ * users, or new pods count as ready too early. A dry run reveals none of these problems.
+ * kubernetes_add_cautions is documented in want.h. */
 #include "want.h"
 
 #include <string.h>
@@ -15,7 +16,8 @@ static const char *annotation_of(const json_t *json, const char *key) {
     return json_member_text(part_of(json, "metadata", "annotations"), key);
 }
 
-/* Whether the entry of managedFields owns `field` of the spec. Such a field begins with "f:". */
+/* Whether this entry of an object's managedFields owns `field` of the object's spec. `field` has
+ * the prefix that managedFields uses, as in "f:replicas". */
 static bool owns(const json_t *entry, const char *field) {
     return part_of(json_object_get(entry, "fieldsV1"), "f:spec", field) != NULL;
 }
@@ -34,7 +36,8 @@ static bool is_emptied_by(const json_t *object, const char *manager) {
     return false;
 }
 
-/* Returns the autoscaler in `list` for the `kind` whose name is `name` with `suffix`, or NULL. */
+/* Returns the autoscaler in `list` that scales the workload of this `kind` whose name is `name`
+ * followed by `suffix`. Returns NULL if there is none. */
 static const json_t *find_autoscaler_of(const json_t *list, const char *kind, const char *name,
                                         const char *suffix) {
     size_t i;
@@ -67,8 +70,9 @@ static bool is_flagger(const json_t *owner) {
     return text_starts_with(json_member_text(owner, "apiVersion"), "flagger.app/");
 }
 
-/* Flagger and Argo Rollouts use a Deployment only as the template of their own pods, and don't mark
- * it. They show as the writer of its zero replicas, or by the autoscaler of their own pods. */
+/* Warns if Flagger or Argo Rollouts uses this Deployment only as a template for pods of its own.
+ * Neither tool marks such a Deployment, so there are only indirect signs: the tool has set the
+ * Deployment's replicas to 0, or `list` has an autoscaler for the tool's own workload. */
 static void check_template_users(const json_t *object, const json_t *list,
                                  struct capacity_seen *seen) {
     const char *name = json_member_text(json_object_get(object, "metadata"), "name");
@@ -88,8 +92,8 @@ static void check_template_users(const json_t *object, const json_t *list,
 
 /* --- another controller undoes the raise --- */
 
-/* Warns if a controller owns `json`, which is the object or its autoscaler. Flagger's own objects
- * (NAME-primary) are exempt, because it rewrites them only when it promotes a release. */
+/* Warns if a controller owns `json`, which is the workload or its autoscaler. Flagger causes no
+ * warning, because it rewrites its objects (NAME-primary) only when it promotes a release. */
 static void check_owner(const json_t *json, const char *what, struct capacity_seen *seen) {
     const json_t *owner = find_controller(json);
     const char *kind = json_member_text(owner, "kind");
@@ -107,8 +111,9 @@ static void check_owner(const json_t *json, const char *what, struct capacity_se
     }
 }
 
-/* Returns the name of the tool that wrote `entry`, if it is one that undoes other people's changes.
- * Flux's helm-controller is left out: by default it writes only on an upgrade, as Helm does. */
+/* Returns "Argo CD" or "Flux" if that tool wrote this entry of managedFields, and otherwise NULL.
+ * These tools revert changes that others make. Flux's helm-controller is left out, because by
+ * default it writes only during an upgrade, as Helm does. */
 static const char *find_tool(const json_t *entry) {
     const char *manager = json_member_text(entry, "manager");
     if (text_starts_with(manager, "argocd")) {
@@ -117,11 +122,13 @@ static const char *find_tool(const json_t *entry) {
     return text_equal(manager, "kustomize-controller") ? "Flux" : NULL;
 }
 
-/* Whether the manifest that the writer of `entry` applies to `json` has `field` ("f:NAME").
+/* Whether the manifest from which a tool manages the object `json` sets `field` ("f:NAME"). `entry`
+ * is the tool's entry in the object's managedFields.
  *
- * A server-side apply owns exactly the fields of its manifest. A client-side apply also owns the
- * fields that got their default, and loses a field when Noctua writes it. So it is judged by the
- * copy of the manifest that it leaves in an annotation. */
+ * After a server-side apply, the entry owns exactly the fields of the manifest. After a client-side
+ * apply, ownership is misleading: the entry also owns fields that only got a default value, and
+ * loses a field when Noctua writes it. So in that case, this function reads the copy of the
+ * manifest in the annotation LAST_APPLIED. */
 static bool manifest_has(const json_t *json, const json_t *entry, const char *field) {
     if (text_equal(json_member_text(entry, "operation"), "Apply")) {
         return owns(entry, field);
@@ -132,6 +139,8 @@ static bool manifest_has(const json_t *json, const json_t *entry, const char *fi
     return has;
 }
 
+/* Warns if Argo CD or Flux sets `field` of the object from a manifest, because the tool's next sync
+ * would undo the scaling. */
 static void check_manifest(const json_t *json, const char *field, struct capacity_seen *seen) {
     size_t i;
     const json_t *entry;
@@ -149,7 +158,8 @@ static void check_manifest(const json_t *json, const char *field, struct capacit
 
 /* --- new pods count too early --- */
 
-/* Whether the container declares a port that isn't named as one for monitoring. */
+/* Whether the container seems to serve users: it declares a port whose name doesn't suggest metrics
+ * or health checks. */
 static bool takes_requests(const json_t *container) {
     size_t i;
     const json_t *port;
@@ -163,8 +173,9 @@ static bool takes_requests(const json_t *container) {
     return false;
 }
 
-/* Without a probe or a readiness gate, a pod is ready as soon as its containers have started. That
- * does no harm to a worker, because no user is sent to it. */
+/* Warns if the pods serve requests, but have no readiness probe, startup probe or readiness gate.
+ * Such a pod counts as ready as soon as its containers have started. Background workers cause no
+ * warning, because no user is sent to them. */
 static void check_probes(const json_t *object, struct capacity_seen *seen) {
     const json_t *pod = json_object_get(part_of(object, "spec", "template"), "spec");
     bool is_probed = json_array_size(json_object_get(pod, "readinessGates")) > 0;
@@ -186,7 +197,8 @@ void kubernetes_add_cautions(const struct kubernetes_reading *reading, const jso
                              uint32_t number, struct capacity_seen *seen) {
     if (!text_equal(annotation_of(reading->object, SCALABLE_MARK), "true")) {
         check_template_users(reading->object, list, seen);
-        /* Nobody can undo a raise that changes nothing. */
+        /* If the workload already has enough pods, Noctua changes nothing that a controller could
+         * undo. */
         if (!seen->holds) {
             check_owner(reading->object, "workload", seen);
             check_owner(reading->autoscaler, "autoscaler", seen);

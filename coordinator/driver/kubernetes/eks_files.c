@@ -73,7 +73,8 @@ struct storing {
 };
 
 static void replace_file(uv_work_t *work) {
-    /* Two roles of one account share a cluster's file, and so its temporary name. */
+    /* The mutex serializes the writes. Two IAM roles of one account use the same file for a
+     * cluster, so concurrent writes would collide on the same temporary file. */
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
     const struct storing *storing = work->data;
     struct error error;

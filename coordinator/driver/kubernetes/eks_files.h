@@ -1,5 +1,5 @@
-/* The files in the data directory that keep the addresses of EKS clusters. The main loop must not
- * wait for that disk, so all files are read at the start, and another thread writes them. */
+/* Caches the addresses of EKS clusters in files in the data directory. The main loop must never
+ * block on that disk, so all files are read at startup, and a worker thread writes them. */
 #ifndef KUBERNETES_EKS_FILES_H
 #define KUBERNETES_EKS_FILES_H
 
@@ -16,7 +16,9 @@ struct eks_file;
  * treated as missing. */
 struct eks_file *eks_files_load(const char *directory, uint32_t count_max);
 void eks_files_destroy(struct eks_file *files);
-/* Returns whether the list has the file `path`, undamaged, with a valid address of this cluster. */
+/* Looks for the file `path` in the list, and stores the cluster that it describes in *ret_cluster.
+ * Returns false if the file is missing or damaged, or has no valid address for the cluster
+ * `name`. */
 bool eks_files_find(const struct eks_file *files, const char *path, const struct eks_name *name,
                     struct eks_cluster *ret_cluster);
 /* Replaces the file in the background, and then calls back. A failure is logged. */

@@ -27,6 +27,7 @@ void rfc2136_batch_finish(struct rfc2136_batch *batch) {
 
 void rfc2136_batch_add(struct rfc2136_batch *batch, ldns_pkt *request) {
     assert(batch->count < RFC2136_BATCH_MAX);
+    assert(!batch->has_probe);
     batch->messages[batch->count++].request = request;
 }
 
@@ -61,6 +62,7 @@ void rfc2136_batch_ask(struct rfc2136_batch *batch, const ldns_rdf *name, ldns_r
 }
 
 bool rfc2136_batch_probe(struct rfc2136_batch *batch, const ldns_rdf *zone) {
+    assert(batch->reply_count == batch->count);
     for (uint32_t i = 0; i < batch->count && !batch->has_probe; i++) {
         if (rfc2136_is_refusal(&batch->messages[i].reply)) {
             ldns_pkt *update = rfc2136_update_create(zone);
@@ -111,14 +113,16 @@ static int64_t read_time_s(const uint8_t bytes[TIME_BYTES]) {
     return (int64_t)ldns_read_uint16(bytes) << 32 | ldns_read_uint32(bytes + 2);
 }
 
-/* A reply's signature covers the request's signature, so an old reply can't be passed off as this
- * one, whatever its time says. Frees `signature`. */
+/* Returns whether the reply in `bytes` has a valid TSIG signature, and frees `signature`. `asked`
+ * is the request's TSIG record. The reply's timestamp needs no check: its signature also covers the
+ * request's signature, so an attacker can't replay an old reply. */
 static bool verify(ldns_rr *signature, const ldns_rr *asked, const struct rfc2136_key *key,
                    const uint8_t *bytes, size_t size_bytes) {
     ldns_pkt *holder = rfc2136_allocated(ldns_pkt_new());
     uint8_t *original = rfc2136_allocated(malloc(size_bytes));
     ldns_pkt_set_tsig(holder, signature);
-    /* A secondary forwards an update under another ID. The signature covers the original one. */
+    /* A secondary server that forwards an update changes the message ID. The signature covers the
+     * original ID, so restore that ID from the TSIG record. */
     memcpy(original, bytes, size_bytes);
     ldns_write_uint16(original, ldns_rdf2native_int16(ldns_rr_rdf(signature, TSIG_ID)));
     bool is_valid = ldns_dname_compare(ldns_rr_rdf(signature, TSIG_ALGORITHM),
@@ -130,7 +134,8 @@ static bool verify(ldns_rr *signature, const ldns_rr *asked, const struct rfc213
     return is_valid;
 }
 
-/* Takes the signature off the end of the reply's records, if it is there, and checks it. */
+/* If the reply's last record is a TSIG signature, removes it from reply->records, verifies it, and
+ * sets `is_signed`, `signature_error` and `clock_ahead_s`. `asked` is the request's TSIG record. */
 static void take_signature(struct rfc2136_reply *reply, const ldns_rr *asked,
                            const struct rfc2136_key *key, const uint8_t *bytes, size_t size_bytes) {
     ldns_rr *last = LDNS_ARCOUNT(bytes) > 0 ? ldns_rr_list_pop_rr(reply->records) : NULL;
@@ -139,7 +144,8 @@ static void take_signature(struct rfc2136_reply *reply, const ldns_rr *asked,
         ldns_rr_free(last);
         return;
     }
-    /* With the error BADTIME, the time is the request's, and the server's own time follows. */
+    /* Find the server's time. In a BADTIME error, the field TSIG_TIME only repeats the request's
+     * time, and the server's own time is in TSIG_OTHER. */
     const ldns_rdf *other = ldns_rr_rdf(last, TSIG_OTHER);
     const uint8_t *time = ldns_rdf_size(other) == LENGTH_BYTES + TIME_BYTES
                               ? ldns_rdf_data(other) + LENGTH_BYTES
@@ -150,7 +156,9 @@ static void take_signature(struct rfc2136_reply *reply, const ldns_rr *asked,
     reply->is_signed = verify(last, asked, key, bytes, size_bytes);
 }
 
-/* Parses record by record, because ldns_wire2pkt has no limit, and accepts a signature anywhere. */
+/* Appends the reply's answer records and additional records to `records`, and checks that the
+ * reply's question matches the request. This doesn't use ldns_wire2pkt, which doesn't limit the
+ * number of records, and accepts a signature that isn't the last record. */
 static enum error_code read_sections(const ldns_pkt *request, const uint8_t *bytes,
                                      size_t size_bytes, ldns_rr_list *records,
                                      struct error *error) {
@@ -214,6 +222,7 @@ enum error_code rfc2136_batch_take(struct rfc2136_batch *batch, const struct rfc
     if (message == NULL) {
         return error_set(error, ERROR_PROTOCOL, "a reply to another request");
     }
+    assert(batch->reply_count < batch->written_count);
     struct rfc2136_reply reply = {
         .has_arrived = true,
         .is_authoritative = LDNS_AA_WIRE(bytes) != 0,

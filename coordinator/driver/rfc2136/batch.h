@@ -1,5 +1,6 @@
-/* The messages that go to a zone's server in one round trip, and their replies. Nothing here does
- * I/O. Like base/allocate.h, these functions end the process if ldns lacks memory for a request. */
+/* A "batch" holds the requests that are sent to a zone's server in one round trip, and their
+ * replies. Nothing here does I/O. Like base/allocate.h, these functions end the process if ldns
+ * runs out of memory while building a request. */
 #ifndef DRIVER_RFC2136_BATCH_H
 #define DRIVER_RFC2136_BATCH_H
 
@@ -12,11 +13,13 @@
 #include "key.h"
 #include "record.h"
 
-/* The messages of a probe, whose replies tell apart causes that some servers report alike. */
+/* Some servers refuse a request with the same code for different causes, such as a wrong key or a
+ * wrong clock. After a refusal, the driver sends these three extra requests, called a "probe", and
+ * infers the cause from their replies. */
 enum rfc2136_probe {
     RFC2136_PROBE_UPDATE,    /* an update that changes no record */
     RFC2136_PROBE_QUERY,     /* a query for the zone's SOA */
-    RFC2136_PROBE_ANY_CLOCK, /* that query with a signature that tolerates a wrong clock */
+    RFC2136_PROBE_ANY_CLOCK, /* the same query, signed so as to tolerate a wrong clock */
     RFC2136_PROBE_COUNT,
 };
 
@@ -24,21 +27,23 @@ enum rfc2136_probe {
 #define RFC2136_BATCH_MAX (4 * (DRIVER_RECORD_MAX + 1) + 2 + RFC2136_PROBE_COUNT)
 #define RFC2136_REPLY_RECORD_MAX 1024                 /* in one reply */
 #define RFC2136_BATCH_BYTES_MAX ((size_t)1024 * 1024) /* of all replies together */
-/* The server refuses a request if the clocks differ by more, or if the request is that late. */
+/* The time tolerance of a TSIG signature. The server refuses a request whose timestamp differs from
+ * the server's clock by more than this, whether a clock is wrong or the request was delayed. */
 #define RFC2136_FUDGE_S 300
 
 /* --- batch.c --- */
 
 struct rfc2136_reply {
     bool has_arrived;
-    /* The reply has a valid signature that covers the request's. Otherwise anybody may have sent
-     * it: its codes then serve only to explain a failure, and `records` is NULL. */
+    /* True if the reply has a valid signature, which also ties it to the request. If false, the
+     * reply may be forged: its codes are then used only to explain a failure, and `records` is
+     * NULL. */
     bool is_signed;
     bool is_authoritative;
     ldns_pkt_rcode code;
-    uint16_t signature_error; /* the server's verdict on the request's signature; 0 if none */
+    uint16_t signature_error; /* the server's TSIG error code, such as BADKEY; 0 if none */
     int64_t clock_ahead_s;    /* the server's clock minus this node's; 0 if unknown */
-    ldns_rr_list *records;    /* of the sections for answers and for additional records */
+    ldns_rr_list *records;    /* from the answer and additional sections */
 };
 
 static inline bool rfc2136_is_refusal(const struct rfc2136_reply *reply) {
@@ -54,7 +59,7 @@ struct rfc2136_message {
 struct rfc2136_batch {
     struct rfc2136_message messages[RFC2136_BATCH_MAX];
     uint32_t count, written_count, reply_count;
-    bool has_probe; /* as its last messages */
+    bool has_probe; /* the last RFC2136_PROBE_COUNT messages are a probe */
     size_t reply_bytes;
 };
 
@@ -63,35 +68,39 @@ void *rfc2136_allocated(void *made);
 
 /* Frees the messages, and leaves the batch empty. */
 void rfc2136_batch_finish(struct rfc2136_batch *batch);
-/* Adds a request, which the batch then owns. */
+/* Adds a request, which the batch then owns. No request may be added after a probe. */
 void rfc2136_batch_add(struct rfc2136_batch *batch, ldns_pkt *request);
 /* Adds a query, unless the batch has it already. */
 void rfc2136_batch_ask(struct rfc2136_batch *batch, const ldns_rdf *name, ldns_rr_type type);
-/* Returns the message that asks this query, or NULL. */
+/* Returns the batch's query for this name and type, or NULL. */
 const struct rfc2136_message *rfc2136_batch_find(const struct rfc2136_batch *batch,
                                                  const ldns_rdf *name, ldns_rr_type type);
 
-/* If the server has refused a request, adds a probe and returns true, but only once. */
+/* If the server has refused a request of the batch, appends the probe's requests (enum
+ * rfc2136_probe) and returns true. Returns false if nothing was refused, or if the batch already
+ * has a probe. All replies must have arrived. */
 bool rfc2136_batch_probe(struct rfc2136_batch *batch, const ldns_rdf *zone);
 
-/* Numbers and signs the requests that weren't written yet, and appends them to `wire`, each behind
- * its length. */
+/* Assigns IDs to the requests that weren't written yet, signs them, and appends them to `wire`,
+ * each preceded by its length in two bytes. */
 enum error_code rfc2136_batch_write(struct rfc2136_batch *batch, const struct rfc2136_key *key,
                                     uint16_t first_id, struct buffer *wire, struct error *error);
-/* Takes one reply, without its length. Replies may come in any order. Fails with ERROR_PROTOCOL if
- * the reply is malformed, is over a limit, or belongs to no open request. */
+/* Parses one reply, given without its length prefix, and stores it with its request. Replies may
+ * come in any order. Fails with ERROR_PROTOCOL if the reply is malformed, exceeds a limit, or
+ * matches no unanswered request. */
 enum error_code rfc2136_batch_take(struct rfc2136_batch *batch, const struct rfc2136_key *key,
                                    const uint8_t *bytes, size_t size_bytes, struct error *error);
 
 /* --- outcome.c --- */
 
 enum rfc2136_outcome {
-    /* These three come only from a signed reply. */
+    /* The next three outcomes require a reply with a valid signature. */
     RFC2136_DONE,      /* the query has an authoritative answer, or the update was applied */
     RFC2136_MISMATCH,  /* a prerequisite doesn't hold */
-    RFC2136_MALFORMED, /* the server will never take this request */
+    RFC2136_MALFORMED, /* the server will never accept this request */
 
-    /* These four explain a refusal. Only a signed refusal proves that nothing was applied. */
+    /* The next four outcomes give the cause of a refusal, whether or not the reply is signed. But
+     * only a signed refusal proves that the update wasn't applied. */
     RFC2136_BAD_KEY,
     RFC2136_BAD_CLOCK,
     RFC2136_NO_RIGHT,
@@ -100,23 +109,26 @@ enum rfc2136_outcome {
     RFC2136_UNCLEAR, /* the server may or may not have applied an update */
 };
 
-/* Judges the reply to a message of the batch, which must have arrived. Unless the outcome is DONE,
- * `error` gets a retryable error that names the cause. */
+/* Classifies the reply to `message`, which must have arrived. Unless the outcome is RFC2136_DONE,
+ * sets `error` to a retryable error that names the cause. */
 enum rfc2136_outcome rfc2136_judge(const struct rfc2136_batch *batch,
                                    const struct rfc2136_message *message,
                                    const struct rfc2136_key *key, const char *zone,
                                    struct error *error);
 
-/* --- values.c: between ldns and the texts of zone/record.h --- */
+/* --- values.c: conversion between ldns's types and the texts of zone/record.h --- */
 
-/* Returns a new name in lower case, or NULL with ERROR_INVALID. */
+/* Parses a DNS name, and converts it to lower case. The caller frees the result. If the name is
+ * invalid, returns NULL and sets ERROR_INVALID. */
 ldns_rdf *rfc2136_name_parse(const char *text, struct error *error);
 /* Writes a name in lower case and without its last dot. If `is_canonical` is false, a wildcard is
  * written as "*", as in a spec. */
 void rfc2136_name_write(const ldns_rdf *name, bool is_canonical, char to[ZONE_NAME_SIZE]);
-/* Gives the record its value. Fails with ERROR_INVALID unless that is an A, AAAA, CNAME or TXT. */
+/* Parses `text` and stores it as the record's value. Fails with ERROR_INVALID if the text is
+ * invalid for the record's type, or if that type isn't A, AAAA, CNAME or TXT. */
 enum error_code rfc2136_value_parse(const char *text, ldns_rr *record, struct error *error);
-/* Appends a record's value. An A, AAAA, CNAME or TXT value parses back to the same bytes. */
+/* Appends a record's value as text. For the types A, AAAA, CNAME and TXT, rfc2136_value_parse
+ * converts that text back to the same value. */
 void rfc2136_value_write(const ldns_rr *record, struct buffer *to);
 
 /* --- update.c --- */
@@ -127,10 +139,11 @@ void rfc2136_update_require(ldns_pkt *update, const ldns_rdf *name, ldns_rr_type
 /* Adds the prerequisite that the zone has this set, with exactly these values. */
 enum error_code rfc2136_update_require_set(ldns_pkt *update, const struct zone_record *set,
                                            struct error *error);
-/* Fills an empty update with the change. */
+/* Fills an empty update with the prerequisites and edits that carry out `change`. */
 enum error_code rfc2136_update_change(ldns_pkt *update, const struct zone_target *target,
                                       const struct driver_change *change, struct error *error);
-/* Fills an empty update so that it needs the rights of a move, but can never be applied. */
+/* Fills an empty update for a test of the key's permissions. The update needs the same permissions
+ * as a move, but its prerequisites contradict each other, so the server never applies it. */
 enum error_code rfc2136_update_rehearse(ldns_pkt *update, const struct zone_target *target,
                                         struct error *error);
 

@@ -1,7 +1,7 @@
 /* Writes the `nsupdate` commands with which a person changes a zone's records without Noctua
- * (driver/by_hand.h). One update changes all records, or none of them. It leaves the fence alone.
- * A late update from Noctua still can't undo it, because that update names the old records as its
- * prerequisites. */
+ * (driver/by_hand.h). The commands send a single update, which changes all records or none, and
+ * doesn't touch the fence. Even so, a delayed update from Noctua can't undo the manual change,
+ * because Noctua's update requires the records to have their old values. */
 #include "driver/by_hand.h"
 
 #include <assert.h>
@@ -13,7 +13,8 @@
 
 #define TXT_STRING_MAX 255 /* RFC 1035, section 3.3 */
 
-/* Reads the forms that key.c accepts. The secret is never an argument of a command. */
+/* Shell code that converts a key from any format that key.c accepts to the format that nsupdate
+ * reads. The secret never appears in a command's arguments, where other users could see it. */
 static const char convert_key[] =
     "    # nsupdate reads a key only in the form that tsig-keygen prints.\n"
     "    tr -d '\\000' <\"$file\" | LC_ALL=C tr -c 'A-Za-z0-9+/=._*#:\\n-' ' ' | awk '\n"
@@ -75,11 +76,13 @@ static enum error_code write_record(const struct by_hand *move, const struct spe
     }
     (void)TEXT_COPY(set.name, record->name);
     (void)TEXT_COPY(set.type, record->type);
-    /* zone_record_update_values quotes a TXT value as a move does, but needs an old value. */
+    /* Use zone_record_update_values, so that a TXT value is quoted exactly as in a move. That
+     * function replaces an existing value, so first give the set the placeholder "?". */
     enum error_code code = zone_record_set_values(&set, "?", error);
     code = code == ERROR_OK ? zone_record_update_values(&set, text, error) : code;
     buffer_append_format(move->script, "prereq yxrrset %s. %s\n", set.name, set.type);
-    /* A new CNAME replaces the old one. A signed Knot zone loses both if the old one is deleted. */
+    /* Don't delete a CNAME first: adding the new CNAME replaces the old one. In a signed zone, Knot
+     * loses both CNAMEs if one update deletes the old one and adds the new one. */
     if (!is_cname) {
         buffer_append_format(move->script, "update delete %s. %s\n", set.name, set.type);
     }

@@ -1,6 +1,7 @@
 /* Looks up a name server, connects to it, and splits what it sends into messages (connection.h). */
 #include "connection.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +11,8 @@
 
 enum { LENGTH_BYTES = 2, READ_BYTES = 4096 };
 
-/* Each address gets a new socket, because libuv can't connect a handle twice. */
+/* One attempt to connect. Each of the server's addresses gets a new socket, because libuv can't
+ * connect the same handle twice. */
 struct socket {
     uv_tcp_t tcp;
     uv_connect_t connect;
@@ -31,7 +33,7 @@ struct rfc2136_connection {
     size_t tried_count;
     struct socket *socket;
     bool is_open;
-    struct buffer input; /* at most one incomplete message, and one read */
+    struct buffer input; /* received bytes that don't form a complete message yet */
 };
 
 static void free_data(uv_handle_t *handle) {
@@ -117,6 +119,7 @@ static void on_connected(uv_connect_t *request, int status) {
 
 /* Tries the host's next address. `status` says why the previous address failed. */
 static void connect_next(struct rfc2136_connection *connection, int status) {
+    assert(!connection->is_open);
     while (connection->tried_count < connection->addresses.count) {
         const void *address = &connection->addresses.addresses[connection->tried_count++];
         close_socket(connection);
@@ -175,7 +178,8 @@ rfc2136_connection_open(const struct rfc2136_connection_options *options) {
     return connection;
 }
 
-/* A failed write needs no report of its own: the read fails too, or the timer fires. */
+/* Frees a finished write. A write error is ignored here, because it also leads to a read error or a
+ * timeout, and those are reported. */
 static void on_written(uv_write_t *request, int status) {
     struct write *write = (struct write *)request;
     (void)status;
@@ -184,6 +188,7 @@ static void on_written(uv_write_t *request, int status) {
 }
 
 void rfc2136_connection_write(struct rfc2136_connection *connection, struct buffer *wire) {
+    assert(connection->is_open && connection->socket != NULL);
     struct write *write = allocate_zeroed(sizeof *write);
     const uv_buf_t bytes = uv_buf_init(wire->data, (unsigned)wire->size_bytes);
     write->bytes = buffer_take(wire);

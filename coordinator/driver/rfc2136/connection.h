@@ -1,4 +1,5 @@
-/* One TCP connection to a name server. It carries messages, each behind its length in two bytes. */
+/* One TCP connection to a name server. Each DNS message on it is preceded by its length in two
+ * bytes. */
 #ifndef DRIVER_RFC2136_CONNECTION_H
 #define DRIVER_RFC2136_CONNECTION_H
 
@@ -7,13 +8,15 @@
 
 struct rfc2136_connection;
 
-/* The callbacks fire from the loop, and may close the connection. on_failure must close it. */
+/* The callbacks are called from the event loop, and may close the connection. on_failure must close
+ * the connection. */
 struct rfc2136_connection_options {
     uv_loop_t *loop;
     struct resolver *resolver;
     const char *server; /* "HOST:PORT" or "[IPv6]:PORT"; must outlive the connection */
-    /* The limit for looking up the host, for connecting to each of its addresses, and for the time
-     * from one write to the next write or the close. */
+    /* The timeout for resolving the host, and for connecting to each of its addresses. It also
+     * limits each round trip: on_failure fires unless each write is followed within this time by
+     * another write or by closing the connection. */
     uint32_t timeout_ms;
     void (*on_open)(void *context);
     void (*on_message)(void *context, const uint8_t *bytes, size_t size_bytes);
@@ -23,7 +26,8 @@ struct rfc2136_connection_options {
 
 struct rfc2136_connection *
 rfc2136_connection_open(const struct rfc2136_connection_options *options);
-/* Takes the content of `wire`, and sends it. Only after on_open. */
+/* Sends the bytes in `wire`, takes ownership of them, and leaves `wire` empty. Call this only after
+ * on_open has fired. */
 void rfc2136_connection_write(struct rfc2136_connection *connection, struct buffer *wire);
 /* No callback fires after this call. The connection frees itself. */
 void rfc2136_connection_close(struct rfc2136_connection *connection);

@@ -1,6 +1,7 @@
-/* The queue of the driver (driver/rfc2136.h). A "call" is one operation that a caller has
- * requested. It waits for its turn, opens a connection of its own, and sends one batch of requests
- * (batch.h) in each round trip. Only a read needs more than one batch. */
+/* Queues and runs the operations of the RFC 2136 driver (driver/rfc2136.h). A "call" is one
+ * operation that a caller has requested. A call waits in the queue for its turn, opens its own
+ * connection, and sends one batch of requests (batch.h) in each round trip. Only a read needs more
+ * than one batch. */
 #include "driver/rfc2136.h"
 
 #include <assert.h>
@@ -14,13 +15,14 @@
 
 enum {
     CALL_MAX = 1024, /* waiting or under way */
-    /* To each server. PowerDNS takes 20 connections by default, and other nodes need some too. */
+    /* The most connections that this node opens to one server. PowerDNS accepts 20 connections by
+     * default, and the other nodes need some too. */
     CONNECTION_MAX = 8,
     REQUEST_TIMEOUT_MS = 5000,
     READ_TIMEOUT_MS = 15000,
 };
 
-/* The most urgent kind comes first. */
+/* In order of priority: waiting calls of an earlier kind are started first. */
 enum call_kind { CALL_SEND, CALL_READ, CALL_TEST, CALL_SERVERS, CALL_KIND_COUNT };
 
 struct call {
@@ -33,11 +35,11 @@ struct call {
     struct rfc2136_key key;
     struct rfc2136_connection *connection; /* NULL while the call waits, and once it is over */
     struct rfc2136_batch batch;
-    ldns_pkt *update; /* of a change or a test, until the batch has it */
+    ldns_pkt *update; /* for CALL_SEND and CALL_TEST; NULL once the batch owns it */
     struct rfc2136_reader *reader;
 
     bool has_waited, has_written, is_over;
-    enum rfc2136_outcome outcome; /* UNCLEAR unless a reply or the key's file says more */
+    enum rfc2136_outcome outcome; /* UNCLEAR until a reply arrives or reading the key fails */
     struct error end;
     const struct driver_reading *reading;
 
@@ -73,6 +75,7 @@ static uint64_t now_ms(const struct rfc2136 *driver) {
 
 /* Marks the call as over. Its callback fires in the next run of the queue. */
 static void end_call(struct call *call, const struct error *error) {
+    assert(!call->is_over);
     if (call->connection != NULL) {
         rfc2136_connection_close(call->connection);
         call->connection = NULL;
@@ -86,7 +89,8 @@ static void end_call(struct call *call, const struct error *error) {
     schedule_soon(call->owner);
 }
 
-/* Ends the call with an error that says nothing about the target, and is therefore retryable. */
+/* Ends the call with `error`, converted to a retryable error. This is for failures such as a broken
+ * connection, which don't show that the target itself is invalid. */
 static void fail_call(struct call *call, const struct error *error) {
     struct error retryable = driver_error_as_retryable(error);
     end_call(call, &retryable);
@@ -103,7 +107,8 @@ static void end_late_call(struct call *call) {
 }
 
 static void deliver_sent(const struct call *call) {
-    /* An unsigned refusal gives the message, but the update may have been applied all the same. */
+    /* An unsigned reply may be forged. Its error message is passed on, but the outcome is reported
+     * as unknown, because the server may have applied the update. */
     bool is_signed = call->batch.messages[0].reply.is_signed;
     enum rfc2136_outcome outcome = is_signed ? call->outcome : RFC2136_UNCLEAR;
     struct driver_sent sent = {
@@ -113,13 +118,16 @@ static void deliver_sent(const struct call *call) {
                                               : DRIVER_REPLY_REFUSED,
         .for_good = outcome == RFC2136_MISMATCH || outcome == RFC2136_MALFORMED,
     };
-    /* An update has no ID, but the log needs one for an accepted change. */
+    /* DNS servers assign no ID to a change, but the Raft log needs an ID for each accepted change.
+     * So use a fixed text. */
     (void)TEXT_COPY(sent.change_id, sent.reply == DRIVER_REPLY_ACCEPTED ? "updated" : "");
     (void)TEXT_COPY(sent.message, call->end.message);
     call->on_sent(call->context, &sent);
 }
 
-/* A server that says that the prerequisites fail has accepted the key's rights before. */
+/* Reports the result of a permission test. The test's update has prerequisites that can't hold, so
+ * RFC2136_MISMATCH means success: the server checks the prerequisites only after it has checked the
+ * key's permissions. */
 static void deliver_tested(const struct call *call) {
     bool is_unclear = call->outcome == RFC2136_UNCLEAR;
     bool is_denied = !is_unclear && call->outcome != RFC2136_MISMATCH;
@@ -140,6 +148,7 @@ static void deliver_servers(const struct call *call) {
 
 /* Calls the call's callback, and frees the call, which must be out of the queue. */
 static void deliver(struct call *call) {
+    assert(call->is_over && call->connection == NULL);
     if (call->kind == CALL_READ) {
         call->on_read(call->context, call->reading == NULL ? &call->end : NULL, call->reading);
     } else if (call->kind == CALL_SEND) {
@@ -172,8 +181,9 @@ static void write_batch(struct call *call) {
     buffer_finish(&wire);
 }
 
-/* An update travels alone. Servers hold a second reply back until the first is acknowledged, so any
- * further request would cost a round trip. */
+/* Builds and sends the call's next batch, unless the call's deadline has passed. The update of a
+ * CALL_SEND or CALL_TEST is sent alone. Servers delay a second reply until TCP has acknowledged the
+ * first, so an extra request would cost an extra round trip. */
 static void send_batch(void *context) {
     struct call *call = context;
     if (now_ms(call->owner) >= call->deadline_ms) {
@@ -186,13 +196,14 @@ static void send_batch(void *context) {
     } else if (call->kind == CALL_SERVERS) {
         rfc2136_batch_ask(&call->batch, call->zone, LDNS_RR_TYPE_NS);
     } else {
+        assert(call->update != NULL);
         rfc2136_batch_add(&call->batch, call->update);
         call->update = NULL;
     }
     write_batch(call);
 }
 
-/* Ends a call that has a single request. */
+/* Ends a call of any kind but CALL_READ, with the outcome of its only request. */
 static void take_reply(struct call *call) {
     struct error error = {ERROR_OK, ""};
     call->outcome = rfc2136_judge(&call->batch, &call->batch.messages[0], &call->key,
@@ -219,7 +230,8 @@ static void take_reading(struct call *call) {
 static void on_failure(void *context, const struct error *error) {
     struct call *call = context;
     const struct rfc2136_batch *batch = &call->batch;
-    /* A refusal stands without the probe that was to explain it. */
+    /* If the server had already refused a request, and the failure only interrupted the probe for
+     * the cause, report the refusal instead of the failure. */
     for (uint32_t i = 0; batch->has_probe && i < batch->count; i++) {
         if (rfc2136_is_refusal(&batch->messages[i].reply)) {
             struct error refusal;
@@ -273,6 +285,7 @@ static void start_call(struct call *call) {
 
 /* --- the queue --- */
 
+/* Whether fewer than CONNECTION_MAX connections are open to the server of the waiting call. */
 static bool has_room(const struct call *waiting) {
     uint32_t count = 0;
     for (const struct call *call = waiting->owner->first; call != NULL && count < CONNECTION_MAX;
@@ -283,8 +296,9 @@ static bool has_room(const struct call *waiting) {
     return count < CONNECTION_MAX;
 }
 
-/* A waiting call needs no timer for its deadline, because the calls that it waits for end in a
- * bounded time, and the queue runs whenever one of them ends. */
+/* Starts waiting calls in order of priority while their servers have free connections, and ends the
+ * calls whose deadline has passed. Deadlines need no timer: a call waits only for running calls,
+ * those end within a bounded time, and this function runs whenever a call ends. */
 static void start_calls(struct rfc2136 *driver) {
     for (enum call_kind kind = 0; kind < CALL_KIND_COUNT; kind++) {
         for (struct call *call = driver->first; call != NULL; call = call->next) {
@@ -302,7 +316,8 @@ static void start_calls(struct rfc2136 *driver) {
     }
 }
 
-/* Each search begins at the head of the queue, because a callback may add calls or close the
+/* Removes the first finished call from the queue and returns it, or returns NULL. The search always
+ * restarts at the head, because the previous call's callback may have added calls or closed the
  * driver. */
 static struct call *dequeue_finished_call(struct rfc2136 *driver) {
     struct call **at = &driver->first;
@@ -345,7 +360,8 @@ static void run_queue(uv_timer_t *timer) {
     }
 }
 
-/* Appends a call to the queue. If the call can't be made, it is over at once. */
+/* Appends a new call to the queue. If the queue is full or the zone's name is invalid, the returned
+ * call has already ended with an error (`is_over`). */
 static struct call *add_call(struct driver *base, enum call_kind kind,
                              const struct zone_target *target, void *context) {
     struct rfc2136 *driver = (struct rfc2136 *)base;

@@ -29,7 +29,8 @@ struct parts {
     struct word name, algorithm, secret;
 };
 
-/* Returns the size of the blank, quote or punctuation with which the text begins, or 0. */
+/* Returns the length in bytes of the whitespace, quote or punctuation character at the start of
+ * `text`, or 0 if there is none. */
 static size_t separator_length(const char *text) {
     size_t available = strnlen(text, 4);
     enum lookalike kind;
@@ -41,8 +42,8 @@ static size_t separator_length(const char *text) {
                : text_blank_length(text, available);
 }
 
-/* Returns the size of the comment with which the text begins, or 0. A secret may begin with two
- * slashes. */
+/* Returns the length of the comment at the start of `text`, or 0 if there is none. If `is_secret`
+ * is true, two slashes don't start a comment, because a base64 secret may begin with them. */
 static size_t comment_length(const char *text, bool is_secret) {
     if (text_starts_with(text, "/*")) {
         const char *end = strstr(text + 2, "*/");
@@ -75,6 +76,7 @@ static unsigned line_of(const char *text, struct word word) {
     return line;
 }
 
+/* Splits a key in the format ALGORITHM:NAME:SECRET. */
 static enum error_code split_line(const char *at, struct parts *ret, struct error *error) {
     ret->algorithm = next_word(&at, false);
     ret->name = next_word(&at, true);
@@ -84,6 +86,7 @@ static enum error_code split_line(const char *at, struct parts *ret, struct erro
                : error_set(error, ERROR_INVALID, "something follows the secret: " FORM);
 }
 
+/* Splits a key in BIND's or Knot's configuration format, where a keyword precedes each value. */
 static enum error_code split_settings(const char *text, struct parts *ret, struct error *error) {
     const char *at = text;
     for (struct word word; (word = next_word(&at, false)).length > 0;) {

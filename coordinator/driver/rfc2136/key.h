@@ -1,10 +1,11 @@
-/* The TSIG key with which messages are signed, and the forms in which people save it. */
+/* The TSIG key that signs DNS messages, and a parser for the file formats in which such keys are
+ * saved. */
 #ifndef DRIVER_RFC2136_KEY_H
 #define DRIVER_RFC2136_KEY_H
 
 #include "base/error.h"
 
-#define RFC2136_KEY_TEXT_SIZE 8192 /* a key's file, with its comments */
+#define RFC2136_KEY_TEXT_SIZE 8192 /* room for a key file, including its comments */
 
 struct rfc2136_key {
     char name[256];        /* in lower case, because PowerDNS rejects a name with capitals */
@@ -13,7 +14,7 @@ struct rfc2136_key {
 };
 
 /* Parses one key as `tsig-keygen` or `keymgr -t` prints it, or as the line ALGORITHM:NAME:SECRET.
- * Fails with ERROR_INVALID. The message quotes nothing of the text, because any word of a damaged
+ * Fails with ERROR_INVALID. The error message never quotes `text`, because any word of a damaged
  * file may be the secret. */
 enum error_code rfc2136_key_parse(const char *text, struct rfc2136_key *ret, struct error *error);
 

@@ -1,5 +1,5 @@
-/* Lists the keys and hosts that a node needs for a service's zones that take dynamic updates.
- * needs_list (driver/needs.h) calls this file for each service. */
+/* Lists the TSIG keys and the hosts that a node needs for a service's RFC 2136 zones. needs_list
+ * (driver/needs.h) calls rfc2136_needs for each service. */
 #include "driver/needs.h"
 
 void rfc2136_needs(const struct needs *needs, uint32_t service) {

@@ -1,5 +1,5 @@
-/* Turns the answers of a zone's server into a reading, and has the server confirm it (reading.h).
- */
+/* Builds a reading from the answers of a zone's server, and asks the server to confirm that the
+ * reading is current (reading.h). */
 #include "reading.h"
 
 #include <assert.h>
@@ -13,7 +13,7 @@
 struct wanted {
     ldns_rdf *name;
     ldns_rr_type type;
-    uint32_t in_use; /* the index of the message that tests whether the name exists, or 0 */
+    uint32_t in_use; /* the batch's request that tests whether the name exists; 0 if none */
 };
 
 struct rfc2136_reader {
@@ -22,7 +22,9 @@ struct rfc2136_reader {
     /* The target's records in their order, and then the fence. */
     struct wanted wanted[DRIVER_RECORD_MAX + 1];
     uint32_t wanted_count, failed_passes;
-    uint32_t needed_count;  /* the batch's later messages are only for advice and for the listing */
+    /* This many requests at the start of the batch must succeed. The later ones only provide advice
+     * for error messages, and the listing. */
+    uint32_t needed_count;
     ldns_pkt *confirmation; /* the update that is to be sent next, or NULL */
     bool is_confirming;
     struct driver_reading reading, earlier; /* of this pass, and of the pass before */
@@ -64,8 +66,10 @@ void rfc2136_reader_destroy(struct rfc2136_reader *reader) {
 
 /* --- requests --- */
 
-/* A query can't tell a name's own records from those that a wildcard lends it, but a prerequisite
- * can. Most readings need no such test, so the first pass has none. */
+/* Adds a request for each wanted name that tests whether the name really exists. A query can't
+ * distinguish a name's own records from records that a wildcard supplies, but an update's
+ * prerequisite can. Most zones don't need this test, so it is added only after a pass has
+ * failed. */
 static void test_names(struct rfc2136_reader *reader, struct rfc2136_batch *batch) {
     for (uint32_t i = 0; i < reader->wanted_count && reader->failed_passes > 0; i++) {
         ldns_pkt *update = rfc2136_update_create(reader->zone);
@@ -75,7 +79,9 @@ static void test_names(struct rfc2136_reader *reader, struct rfc2136_batch *batc
     }
 }
 
-/* Asks for the record sets that could stand in a record's place, or be left behind beside it. */
+/* Adds queries for other record types at the same names. For a CNAME, an A query shows whether the
+ * zone has an A record instead. If the target asks for a listing, further queries find the sets
+ * that a move would leave unchanged, and the zone's SOA and NS records. */
 static void ask_for_neighbours(const struct rfc2136_reader *reader, struct rfc2136_batch *batch) {
     bool lists = reader->target->listing != LISTING_NONE;
     for (uint32_t i = 0; i < reader->target->record_count; i++) {
@@ -95,6 +101,7 @@ static void ask_for_neighbours(const struct rfc2136_reader *reader, struct rfc21
 }
 
 void rfc2136_reader_ask(struct rfc2136_reader *reader, struct rfc2136_batch *batch) {
+    assert(batch->count == 0);
     reader->is_confirming = reader->confirmation != NULL;
     if (reader->is_confirming) {
         rfc2136_batch_add(batch, reader->confirmation);
@@ -111,7 +118,8 @@ void rfc2136_reader_ask(struct rfc2136_reader *reader, struct rfc2136_batch *bat
 
 /* --- answers --- */
 
-/* Returns the next of the reply's records with this name and type, or NULL. *at begins as 0. */
+/* Returns the reply's next record with this name and type, or NULL. *at is the position of the
+ * iteration, which the caller initializes to 0. */
 static const ldns_rr *next_record(const struct rfc2136_reply *reply, const ldns_rdf *name,
                                   ldns_rr_type type, size_t *at) {
     while (reply->records != NULL && *at < ldns_rr_list_rr_count(reply->records)) {
@@ -155,8 +163,9 @@ static void note_obstacle(struct rfc2136_reader *reader, const struct error *pro
     }
 }
 
-/* Adds to `sets` the set of this type that the query for `wanted` has shown. Adds to the
- * confirmation that the zone has exactly that set, or none. Returns false if there is none. */
+/* Looks for a record set of the type `type_name` in the reply to the query for `wanted`. If there
+ * is such a set, appends it to `sets` and returns true. Also adds a prerequisite to
+ * reader->confirmation: that the zone has exactly this set, or that it has no set of this type. */
 static bool take_set(struct rfc2136_reader *reader, const struct rfc2136_batch *batch,
                      const struct wanted *wanted, const char *type_name,
                      struct zone_records *sets) {
@@ -183,7 +192,8 @@ static bool take_set(struct rfc2136_reader *reader, const struct rfc2136_batch *
     return true;
 }
 
-/* A fence that can't be read is an error, because it must not be reported as absent. */
+/* Stores the fence from the replies in reader->reading. Returns an error if the fence exists but
+ * can't be parsed, because the caller must not conclude that there is no fence. */
 static enum error_code take_fence(struct rfc2136_reader *reader, const struct rfc2136_batch *batch,
                                   struct error *error) {
     const struct wanted *fence = &reader->wanted[reader->target->record_count];
@@ -261,8 +271,10 @@ static void list_set(struct zone_listing *listing, const struct rfc2136_reply *r
     buffer_finish(&lines);
 }
 
-/* The listing has only the apex and the records' own names. A transfer of the whole zone would need
- * a further right, and at other names a wildcard's answer would pass for a record. */
+/* Builds the listing for a survey (driver/zone_survey.h). It covers only the zone's apex and the
+ * names of the target's records. Listing the whole zone would need permission for zone transfers,
+ * and a query for any other name might return a wildcard's answer, which looks like a real
+ * record. */
 static void take_listing(struct rfc2136_reader *reader, const struct rfc2136_batch *batch) {
     static const ldns_rr_type types[] = {LDNS_RR_TYPE_SOA,  LDNS_RR_TYPE_NS,    LDNS_RR_TYPE_A,
                                          LDNS_RR_TYPE_AAAA, LDNS_RR_TYPE_CNAME, LDNS_RR_TYPE_HTTPS};
@@ -288,7 +300,8 @@ static enum error_code take_answers(struct rfc2136_reader *reader,
         }
     }
     reader->earlier = reader->reading;
-    /* The primary answers with a change as soon as it has accepted it. */
+    /* A primary server serves a change as soon as it has accepted it, so the reading is always in
+     * sync. */
     reader->reading = (struct driver_reading){.sync = DRIVER_SYNC_INSYNC};
     reader->confirmation = rfc2136_update_create(reader->zone);
     enum error_code code = take_fence(reader, batch, error);
@@ -301,8 +314,10 @@ static enum error_code take_answers(struct rfc2136_reader *reader,
     return code;
 }
 
-/* Says why no pass was confirmed. If the last two passes agree, the server's queries and updates
- * see different records, and its replies don't tell whether it is a secondary or has a cache. */
+/* Sets the error after the server has confirmed none of the RFC2136_PASS_MAX passes. If the last
+ * two passes read different values, the zone keeps changing. Otherwise the server answers queries
+ * from other data than it checks updates against. It may be a secondary or have a cache, and its
+ * replies don't show which. */
 static enum error_code give_up(const struct rfc2136_reader *reader, struct error *error) {
     const struct driver_reading *last = &reader->reading, *earlier = &reader->earlier;
     const char *zone = reader->target->spec.id;
@@ -329,6 +344,7 @@ enum error_code rfc2136_reader_take(struct rfc2136_reader *reader,
                                     const struct driver_reading **ret_reading,
                                     struct error *error) {
     const char *zone = reader->target->spec.id;
+    assert(batch->reply_count == batch->count);
     *ret_reading = NULL;
     if (!reader->is_confirming) {
         return take_answers(reader, batch, key, error);
@@ -346,7 +362,8 @@ enum error_code rfc2136_reader_take(struct rfc2136_reader *reader,
 
 /* --- the zone's name servers --- */
 
-/* Returns the name server whose name sorts first after `after`, or NULL. */
+/* Iterates over the zone's name servers in sorted order. Returns the name that follows `after`, or
+ * the first name if `after` is NULL. Returns NULL at the end. */
 static const ldns_rdf *next_server(const struct rfc2136_reply *reply, const ldns_rdf *zone,
                                    const ldns_rdf *after) {
     const ldns_rdf *next = NULL;
@@ -362,7 +379,8 @@ static const ldns_rdf *next_server(const struct rfc2136_reply *reply, const ldns
     return next;
 }
 
-/* Writes the server's lowest address, because a server may rotate the addresses in its replies. */
+/* Stores in `to` the address of the name server `name` that sorts first as text. This keeps the
+ * result stable even if the order of addresses rotates from one reply to the next. */
 static void find_address(const struct rfc2136_reply *reply, const ldns_rdf *name, ldns_rr_type type,
                          char to[ZONE_ADDRESS_SIZE]) {
     size_t at = 0;

@@ -1,5 +1,5 @@
-/* Builds dynamic updates (batch.h). In an update, a record's class says what the record means:
- * RFC 2136, sections 2.4 and 2.5. */
+/* Builds dynamic updates (batch.h). An update uses each record's class (IN, ANY or NONE) to select
+ * the kind of prerequisite or change: see RFC 2136, sections 2.4 and 2.5. */
 #include <stdlib.h>
 
 #include "base/text.h"
@@ -36,6 +36,8 @@ void rfc2136_update_require(ldns_pkt *update, const ldns_rdf *name, ldns_rr_type
 
 enum action { REQUIRE, DELETE, ADD };
 
+/* Adds the record set to the update: as a prerequisite, as a set to delete, or as records to
+ * add. */
 static enum error_code add_set(ldns_pkt *update, enum action action, const struct zone_record *set,
                                struct error *error) {
     uint64_t ttl_s = 0;
@@ -70,14 +72,15 @@ enum error_code rfc2136_update_require_set(ldns_pkt *update, const struct zone_r
     return add_set(update, REQUIRE, set, error);
 }
 
-/* Requires the sets `before`, and puts the sets `after` in their place. */
+/* Makes the update replace the record sets `before` with the sets `after`, on the condition that
+ * the zone still has exactly the sets `before`. */
 static enum error_code replace_sets(ldns_pkt *update, const struct zone_records *before,
                                     const struct zone_records *after, struct error *error) {
     enum error_code code = ERROR_OK;
     for (uint32_t i = 0; i < before->count && code == ERROR_OK; i++) {
         code = add_set(update, REQUIRE, &before->items[i], error);
-        /* A new CNAME replaces the old one by itself. In a signed zone, Knot loses a CNAME that one
-         * update deletes and adds, and still answers NOERROR. */
+        /* Don't delete a CNAME first: adding the new CNAME replaces the old one. In a signed zone,
+         * Knot loses a CNAME that the same update deletes and adds, and still answers NOERROR. */
         bool is_replaced = i < after->count && text_equal(after->items[i].type, "CNAME");
         if (code == ERROR_OK && !is_replaced) {
             code = add_set(update, DELETE, &before->items[i], error);
@@ -89,8 +92,8 @@ static enum error_code replace_sets(ldns_pkt *update, const struct zone_records 
     return code;
 }
 
-/* Returns a list with the fence's record set as Noctua writes it. It is empty if `fence` is NULL.
- */
+/* Sets *ret to a new list that holds the fence's record set, as Noctua writes it. The list is empty
+ * if `fence` is NULL. The caller must destroy the list, even after an error. */
 static enum error_code make_fence(const char *name, const char *fence, struct zone_records **ret,
                                   struct error *error) {
     *ret = zone_records_create();
@@ -100,7 +103,9 @@ static enum error_code make_fence(const char *name, const char *fence, struct zo
     return code;
 }
 
-/* Returns the record sets of the expected fence: as they were read, if the change has that form. */
+/* Sets *ret to the record sets of the fence that the change expects to find. They come from
+ * change->fence_form, the exact copy from the last read. Without that copy, they are built as
+ * Noctua writes a fence. */
 static enum error_code find_old_fence(const char *name, const struct driver_change *change,
                                       struct zone_records **ret, struct error *error) {
     char fence[DRIVER_FENCE_MAX], form[DRIVER_FENCE_FORM_MAX];
@@ -132,7 +137,8 @@ static enum error_code change_fence(ldns_pkt *update, const char *name_text,
     code = code == ERROR_OK ? find_old_fence(canonical, change, &before, error) : code;
     code = code == ERROR_OK ? make_fence(canonical, change->fence_after, &after, error) : code;
     if (code == ERROR_OK && change->fence_before == NULL) {
-        /* Beside a CNAME, a server would skip the new fence silently. */
+        /* Require that the name has no fence yet, and no CNAME either. A server silently ignores a
+         * new TXT record at a name that has a CNAME. */
         rfc2136_update_require(update, name, LDNS_RR_TYPE_TXT, false);
         rfc2136_update_require(update, name, LDNS_RR_TYPE_CNAME, false);
     }
@@ -179,8 +185,10 @@ enum error_code rfc2136_update_change(ldns_pkt *update, const struct zone_target
     return code == ERROR_OK && moves ? change_records(update, change, error) : code;
 }
 
-/* Servers grant rights by name and type. Deleting a value that no record has needs the same right
- * as a move, and would do no harm even at a server that ignored the prerequisites. */
+/* Adds a harmless edit that needs the permission to change this name and type: it deletes a dummy
+ * value that no real record has. Servers grant permissions by name and type, so a move needs the
+ * same permission. The edit would do no harm even if a server ignored the update's
+ * prerequisites. */
 static enum error_code touch(ldns_pkt *update, const char *name_text, const char *type,
                              struct error *error) {
     const char *value = text_equal(type, "A")      ? "0.0.0.0"

@@ -1,5 +1,6 @@
-/* Converts names and values between ldns and the texts of a zone's state (batch.h). Those texts
- * escape a byte in octal, whereas zone files and ldns use decimal, so ldns can't parse them. */
+/* Converts DNS names and record values between ldns's types and the texts in which Noctua stores a
+ * zone's state (batch.h). ldns's own parser can't read those texts, because they escape a byte in
+ * octal, whereas zone files and ldns use decimal. */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,8 +63,9 @@ static void push_field(ldns_rr *record, ldns_rdf *field) {
     }
 }
 
-/* Keeps the strings of the value apart, because a prerequisite must repeat them exactly. A string
- * that is too long is split. */
+/* Parses a TXT value, and adds each of its strings to the record as a separate field. The strings
+ * aren't joined, because a prerequisite matches only if they are divided exactly as in the zone. A
+ * string longer than TXT_STRING_MAX is split. */
 static void parse_strings(const char *at, ldns_rr *record) {
     while (*(at += strspn(at, " ")) != '\0') {
         uint8_t string[1 + TXT_STRING_MAX] = {0};

@@ -1,6 +1,6 @@
-/* Turns Route 53's replies to ListResourceRecordSets into the listing that a survey judges
- * (driver/zone_survey.h). Unlike reader.c, it keeps record sets of every name, type and routing
- * policy, and never fails: it skips what it can't understand. */
+/* Converts Route 53's replies to ListResourceRecordSets into the listing that a survey checks
+ * (driver/zone_survey.h). Unlike reader.c, this file keeps record sets of every name, type and
+ * routing policy. It never fails, but skips any set that it can't parse. */
 #include <ctype.h>
 #include <string.h>
 
@@ -15,7 +15,8 @@ bool route53_is_private_server(const char *name) {
            text_starts_with(name, "ns-0.awsdns-us-gov-00.com");
 }
 
-/* Spells a DNS name as a spec does. Returns false if the text is no name. */
+/* Copies a DNS name in the spelling of a spec: in lower case, without a trailing dot, and with "*"
+ * for a wildcard. Returns false if the name is invalid or too long. */
 static bool copy_name(const char *text, char to[DNS_NAME_SIZE]) {
     static const char wildcard[] = "\\052.";
     char name[ZONE_NAME_SIZE];

@@ -1,6 +1,6 @@
-/* Judges the names to which a service's aliases and CNAMEs lead in each region: first by the zone's
- * listing, and then by a resolver's answers (driver/zone_survey.h). Those answers also show whether
- * the zone is the one that users' resolvers ask. */
+/* Checks the names to which a service's aliases and CNAMEs point in each region: first against the
+ * zone's listing, and then against a resolver's answers (driver/zone_survey.h). The resolver's
+ * answers also show whether the domain is really delegated to this zone. */
 #include "survey.h"
 
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "config/alias_zone.h"
 
-/* --- by the listing --- */
+/* --- checks against the zone's listing --- */
 
 /* Returns true, after adding a finding, if Route 53 would refuse the alias for this region. */
 static bool judge_alias(const struct survey *survey, const struct spec_record *record,
@@ -19,7 +19,8 @@ static bool judge_alias(const struct survey *survey, const struct spec_record *r
     const char *zone = survey_service(survey)->zones[survey->zone].id;
     const char *region_name = survey->spec->regions[region].name;
     const struct zone_set *current = zone_listing_find(listing, record->name, record->type);
-    /* A move keeps the setting EvaluateTargetHealth of a simple record. */
+    /* A move keeps a simple record's EvaluateTargetHealth, but Route 53 forbids that setting on an
+     * alias to CloudFront. */
     if (alias_target_kind(value->text) == ALIAS_TARGET_CLOUDFRONT && current != NULL &&
         record->routing == ROUTING_SIMPLE && current->evaluates_target) {
         name_findings_add(survey->findings, NAME_REFUSED,
@@ -70,7 +71,8 @@ static void judge_destination(const struct survey *survey, uint32_t index, uint3
                           "record of its own, which leads to the region",
                           record->name, region_name, target);
     } else if (end.kind == END_NOTHING && !survey->apex->is_private) {
-        /* Below a private zone, another private zone can hold the name without a delegation. */
+        /* Private zones are exempt, because another private zone can hold the name even though this
+         * zone has no delegation to it. */
         name_findings_add(survey->findings, NAME_LEADS_NOWHERE,
                           "%.80s leads nowhere in %s, because the zone has no address for %.80s: "
                           "create that record, or correct the spec",
@@ -92,7 +94,8 @@ void survey_destinations(const struct survey *survey, struct zone_questions *que
         if (service->records[i].zone != survey->zone || service->records[i].kind == RECORD_VALUES) {
             continue;
         }
-        /* A mistake that the spec alone shows is reported from the spec, and only once. */
+        /* If the spec alone shows a mistake in this record, the check of the spec already reports
+         * it. Skip the record, so that the mistake isn't reported twice. */
         struct name_findings of_spec = {.count = 0};
         spec_judge_record(survey->spec, survey->service, i, &of_spec);
         for (uint32_t r = 0; r < survey->spec->region_count && of_spec.count == 0; r++) {
@@ -103,11 +106,12 @@ void survey_destinations(const struct survey *survey, struct zone_questions *que
     }
 }
 
-/* --- by a resolver's answers --- */
+/* --- checks against a resolver's answers --- */
 
-/* Whether a name that the node's resolver doesn't know is missing for users, too. AWS publishes its
- * endpoints to everybody. Other names may exist only in the users' network. So they count only in a
- * public zone, and only if the resolver knows the record's target in another region. */
+/* Given a name that the node's resolver can't find, returns whether users can't find it either.
+ * That is true for the name of an AWS endpoint, because AWS publishes those names to everybody. Any
+ * other name may exist only in the users' network. It counts as missing only if the zone is public,
+ * and the resolver does find the same record's target for another region. */
 static bool is_missing_for_users(const struct zone_apex *apex,
                                  const struct zone_questions *questions,
                                  const struct zone_question *question) {
@@ -121,9 +125,9 @@ static bool is_missing_for_users(const struct zone_apex *apex,
            (knows_another && apex->name[0] != '\0' && !apex->is_private);
 }
 
-/* Whether the question is about an AAAA alias that has no address in any region, beside an A
- * record. Tools such as external-dns create these aliases. They do no harm, because all users take
- * IPv4. */
+/* Whether the question is about an AAAA alias whose targets have no IPv6 address in any region,
+ * while the spec also has an A record of the same name. Tools such as external-dns create such
+ * aliases. They do no harm, because all users then connect over IPv4. */
 static bool is_unused_ipv6(const struct spec_service *service,
                            const struct zone_questions *questions,
                            const struct zone_question *question) {
@@ -140,8 +144,9 @@ static bool is_unused_ipv6(const struct spec_service *service,
     return question->wants_ipv6 && has_ipv4 && without_ipv6 > service->target_count;
 }
 
-/* Whether the resolver's name servers seem to be a company's own, which answer for its domain only
- * inside its network. They then say nothing about the zone that users' resolvers ask. */
+/* Whether the name servers that the resolver reported for the domain seem to be a company's
+ * internal servers (split-horizon DNS). Such an answer doesn't show which zone the users' resolvers
+ * ask. */
 static bool is_internal_view(const struct zone_questions *questions) {
     static const char *const private_domains[] = {"corp", "internal", "lan", "local"};
     char server[DNS_NAME_SIZE];

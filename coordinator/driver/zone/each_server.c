@@ -1,25 +1,27 @@
-/* Asks all name servers of a zone at once, and merges their answers (see each_server.h). A server
- * that leads to another region makes the result wrong, because some resolvers prefer that server. A
- * silent server doesn't, because resolvers then ask another one. */
+/* Asks all name servers of a zone at once, and merges their answers (see each_server.h). If any
+ * server points to the wrong region, so does the merged result, because some resolvers will use
+ * that server. A server that doesn't answer is tolerated, because resolvers then ask another
+ * server. */
 #include "each_server.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <uv.h>
 
 #include "base/allocate.h"
 
-/* How long the other servers may take after the first answer. That is enough to repeat a query
- * whose datagram was lost (name_query.c). */
+/* How long to wait for the other servers after the first answer. That is long enough to resend a
+ * query whose datagram was lost (name_query.c). */
 #define GRACE_MS 2200
-/* A server that has let that time pass isn't waited for during this time. Otherwise a dead server
- * would delay each record of each service. */
+/* After a server has failed to answer within GRACE_MS, later queries don't wait for it for this
+ * long. Otherwise a dead server would delay the check of every record of every service. */
 #define SILENT_KEPT_MS 10000
 
 struct one_server {
     struct each_server *each;
     struct zone_answer_query *query; /* NULL once it has ended */
-    struct dns_answers answers;      /* zeroed until then */
+    struct dns_answers answers;      /* zeroed until the query has ended */
     bool is_awaited;
 };
 
@@ -38,7 +40,8 @@ static bool is_silent(const struct dns_answers *answers) {
     return answers->values[0] == '\0' && !answers->is_empty;
 }
 
-/* The merged result is that of the server with the highest rank. */
+/* Ranks one server's answer, from highest to lowest: the wrong region, the right region, any other
+ * answer, and no answer. The answer with the highest rank becomes the merged result. */
 static int rank_of(const struct dns_answers *answers) {
     return answers->result == ANSWERS_ELSEWHERE ? 3
            : answers->result == ANSWERS_RIGHT   ? 2
@@ -111,6 +114,7 @@ static void finish(uv_timer_t *grace) {
 static void on_server_answered(void *context, const struct dns_answers *answers) {
     struct one_server *server = context;
     struct each_server *each = server->each;
+    assert(server->query != NULL && each->open_count > 0);
     server->query = NULL;
     server->answers = *answers;
     each->awaited_count -= server->is_awaited;
@@ -125,6 +129,7 @@ static void on_server_answered(void *context, const struct dns_answers *answers)
 struct each_server *each_server_ask(uv_loop_t *loop, const struct zone_servers *servers,
                                     uint64_t silent_until_ms[ZONE_SERVER_MAX], ask_server_cb ask,
                                     zone_answered_cb on_answered, void *context) {
+    assert(servers->count <= ZONE_SERVER_MAX);
     struct each_server *each = allocate_zeroed(sizeof *each);
     each->servers = servers;
     each->silent_until_ms = silent_until_ms;

@@ -1,19 +1,21 @@
-/* Collects what each of a zone's name servers says about one record, and makes one result of it.
- * answers.c uses this for the zones whose servers may differ (zone_ops.servers_may_differ). */
+/* Queries each of a zone's name servers for one record, and merges the answers into one result.
+ * answers.c uses this for zones whose servers may disagree (zone_ops.servers_may_differ). */
 #ifndef DRIVER_ZONE_EACH_SERVER_H
 #define DRIVER_ZONE_EACH_SERVER_H
 
 #include "driver/zone.h"
 
-/* Starts the query to the server with this index. Its callback must not fire inside the call. */
+/* Starts the query to the name server with the index `server`. The query must pass its result to
+ * on_answered, with `of_server` as the context, but never from inside this call. */
 typedef struct zone_answer_query *(*ask_server_cb)(void *context, uint32_t server,
                                                    zone_answered_cb on_answered, void *of_server);
 
 struct each_server;
 
-/* Asks all servers at once. `servers` must stay valid until on_answered fires, which it does once,
- * and never from inside this call. Both callbacks get `context`. All queries of a zone share
- * `silent_until_ms` (see zone_servers). */
+/* Calls `ask` for every server, and later calls on_answered once with the merged result, never from
+ * inside this call. Both callbacks get `context`. `servers` must stay valid until on_answered
+ * fires. `silent_until_ms` is the array in the zone's struct zone_servers, in which all queries of
+ * the zone record the servers that didn't answer. */
 struct each_server *each_server_ask(struct uv_loop_s *loop, const struct zone_servers *servers,
                                     uint64_t silent_until_ms[ZONE_SERVER_MAX], ask_server_cb ask,
                                     zone_answered_cb on_answered, void *context);

@@ -68,8 +68,9 @@ bool zone_listing_has_domain(const struct zone_listing *listing, const char *dom
     return false;
 }
 
-/* Only the wildcard below the nearest name that exists can answer (RFC 4592, section 3.3.1). Only a
- * whole listing shows which name that is. */
+/* If `name` doesn't exist, only the wildcard directly below its closest existing ancestor can
+ * answer for it (RFC 4592, section 3.3.1). Wildcards are considered only if the listing covers the
+ * whole zone, because a partial listing doesn't show which names exist. */
 const char *zone_listing_owner(const struct zone_listing *listing, const char *name) {
     const struct zone_set *set = zone_listing_find(listing, name, NULL);
     while (set == NULL && listing->is_whole && !zone_listing_has_domain(listing, name) &&
@@ -98,12 +99,15 @@ static bool is_family(const char *type) {
     return text_equal(type, "A") || text_equal(type, "AAAA");
 }
 
-/* Whether a record set of the type `has` answers a user who wants the type `wanted`. */
+/* Whether a record set of the type `has` can lead a client to an address of the type `wanted`. If
+ * `wanted` is neither A nor AAAA, both address families count. */
 static bool gives_address(const char *has, const char *wanted) {
     return text_equal(has, "CNAME") ||
            (is_family(wanted) ? text_equal(has, wanted) : is_family(has));
 }
 
+/* Whether any service of the spec moves a record that gives this name its addresses of the type
+ * `type`. */
 static bool is_moved(const struct spec *spec, const char *name, const char *type) {
     for (uint32_t s = 0; s < spec->service_count; s++) {
         for (uint32_t i = 0; i < spec->services[s].record_count; i++) {
@@ -144,7 +148,7 @@ struct survey_end survey_follow(const struct survey *survey, const char *name, c
             return (struct survey_end){END_NOTHING, name};
         }
         if (set == NULL || set->identifier[0] != '\0') {
-            break; /* among several sets, the provider chooses */
+            break; /* with a routing policy, the provider's choice of set is unknown */
         }
         if (!set->is_alias && !text_equal(set->type, "CNAME")) {
             return (struct survey_end){END_ADDRESSES, set->values};

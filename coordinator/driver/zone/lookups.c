@@ -1,7 +1,9 @@
-/* Asks the node's resolver the questions of a zone's survey, one at a time (driver/zone_survey.h):
- * whether each target has addresses, and which name servers are in force for the zone's domain. */
+/* Does the look-ups of a zone's survey with the node's resolver, one at a time
+ * (driver/zone_survey.h). They find out whether the target of each alias or CNAME has addresses,
+ * and to which name servers the zone's domain is delegated. */
 #include "driver/zone_survey.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -32,6 +34,7 @@ static void finish(struct zone_lookups *lookups) {
 static void on_addresses(void *context, const struct error *error,
                          const struct name_values *values) {
     struct zone_lookups *lookups = context;
+    assert(lookups->next < lookups->questions.count);
     struct zone_question *question = &lookups->questions.items[lookups->next];
     enum zone_presence presence = values != NULL                   ? ZONE_PRESENT
                                   : error->code == ERROR_NOT_FOUND ? ZONE_ABSENT
@@ -55,7 +58,8 @@ static void on_servers(void *context, const struct error *error, const struct na
     }
     for (uint32_t i = 0; values != NULL && i < values->count; i++) {
         if (lookups->is_private_server != NULL && lookups->is_private_server(values->items[i])) {
-            /* A private zone hides the domain from this node, so users get another answer. */
+            /* This node sees a private zone of the same name instead of the public one. Discard the
+             * answer, because users get a different one. */
             questions->servers[0] = '\0';
             break;
         }

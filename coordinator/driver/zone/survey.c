@@ -1,7 +1,9 @@
-/* Judges the record sets that a zone has beside those of the spec, and the settings by which the
- * provider moves users by itself (driver/zone_survey.h). */
+/* Warns of record sets that the spec omits and that a move would leave pointing to the old region,
+ * and of health checks with which the DNS provider would move users without Noctua
+ * (driver/zone_survey.h). */
 #include "survey.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -32,7 +34,8 @@ static bool is_in_spec(const struct survey *survey, const struct zone_set *set) 
     return false;
 }
 
-/* Whether the record is one of the surveyed zone by which users find the service. */
+/* Whether the record belongs to the surveyed zone and directs users to the service, which a TXT
+ * record doesn't. */
 static bool directs_users(const struct survey *survey, const struct spec_record *record) {
     return record->zone == survey->zone && !text_equal(record->type, "TXT");
 }
@@ -41,7 +44,8 @@ static bool is_of_type(const struct zone_set *set, const char *one, const char *
     return text_equal(set->type, one) || text_equal(set->type, other);
 }
 
-/* Copies a word of a value such as "1 . alpn=h2", without a last dot. The first word is word 0. */
+/* Copies the word with the zero-based index `number` from a record value such as "1 . alpn=h2". A
+ * trailing dot is removed from the word. */
 static void copy_word(const char *value, unsigned number, char word[DNS_NAME_SIZE]) {
     for (; number > 0; number--) {
         value += strcspn(value, " \n");
@@ -57,7 +61,8 @@ static const char *next_line(const char *line) {
     return line + (*line == '\n');
 }
 
-/* Returns the name of the region whose value in one of the service's records is `value`, if any. */
+/* Returns the name of the region for which a record of the service has the value `value`, or
+ * NULL. */
 static const char *find_region_with(const struct survey *survey, const char *value) {
     const struct spec_service *service = survey_service(survey);
     for (uint32_t i = 0; i < service->record_count && value[0] != '\0'; i++) {
@@ -70,8 +75,9 @@ static const char *find_region_with(const struct survey *survey, const char *val
     return NULL;
 }
 
-/* Returns the name of the region to which the DNS name leads whichever region is active, or NULL if
- * the name follows a move or leads to no region of the service. */
+/* If the DNS name always leads to the same region of the service, regardless of moves, returns that
+ * region's name. Returns NULL if the DNS name follows the moves, or leads to none of the service's
+ * regions. */
 static const char *find_region_behind(const struct survey *survey, const char *name,
                                       const char *type) {
     struct survey_end end = survey_follow(survey, name, type);
@@ -83,7 +89,8 @@ static const char *find_region_behind(const struct survey *survey, const char *n
 
 /* --- record sets that a move leaves behind --- */
 
-/* Judges an A or AAAA set beside a record of the other family. */
+/* Warns of an A or AAAA set that the spec omits, although it moves the other address type of the
+ * same name. An alias to a name that moves causes no warning. */
 static void judge_other_family(const struct survey *survey, const struct zone_set *set) {
     if (set->is_alias && survey_follow(survey, set->values, set->type).kind == END_MOVED) {
         return;
@@ -95,9 +102,10 @@ static void judge_other_family(const struct survey *survey, const struct zone_se
                       (int)strcspn(set->values, "\n"), set->values);
 }
 
-/* Judges an HTTPS or SVCB set. Its values have the form "PRIORITY TARGET PARAMETERS", and the
- * target "." means the set's own name (RFC 9460). Like SRV, an SVCB set often names another system,
- * so its target counts only if it leads to a region of the service. */
+/* Warns if an HTTPS or SVCB set has a target or address hints that wouldn't follow a move. Its
+ * values have the form "PRIORITY TARGET PARAMETERS", and the target "." means the set's own name
+ * (RFC 9460). An SVCB set often points to an unrelated system, so its target causes a warning only
+ * if it leads to a region of the service. */
 static void judge_binding(const struct survey *survey, const struct zone_set *set) {
     static const char *const hints[] = {"ipv4hint=", "ipv6hint=", " key4=", " key6="};
     for (const char *line = set->values; *line != '\0'; line = next_line(line)) {
@@ -125,9 +133,10 @@ static void judge_binding(const struct survey *survey, const struct zone_set *se
     }
 }
 
-/* Judges an SRV set, whose values have the form "PRIORITY WEIGHT PORT TARGET". It often names
- * another system, such as a mail server, so only a region of the service counts. A set that names
- * several regions lets its clients fail over by themselves. */
+/* Warns if all targets of an SRV set lead to one fixed region of the service. Its values have the
+ * form "PRIORITY WEIGHT PORT TARGET". Other targets cause no warning, because they are often
+ * unrelated systems such as mail servers. Nor does a set with targets in several regions, because
+ * its clients can fail over by themselves. */
 static void judge_locator(const struct survey *survey, const struct zone_set *set) {
     const char *region = NULL;
     for (const char *line = set->values; *line != '\0'; line = next_line(line)) {
@@ -147,8 +156,9 @@ static void judge_locator(const struct survey *survey, const struct zone_set *se
     }
 }
 
-/* Judges the name that differs from a moved name by "www.". Other names that lead to one region are
- * usually meant to, as the names that the checks probe are. */
+/* Warns if `set` always leads to one region, although its name differs from the moved name `moved`
+ * only by the prefix "www.". Other names in the zone aren't checked, because they usually point to
+ * one region on purpose, like the names that health checks probe. */
 static void judge_twin(const struct survey *survey, const struct zone_set *set, const char *moved) {
     const char *region = set->is_alias || text_equal(set->type, "CNAME")
                              ? find_region_behind(survey, set->values, set->type)
@@ -165,7 +175,8 @@ static bool is_www_of(const char *name, const char *other) {
     return text_starts_with(name, "www.") && text_equal(name + strlen("www."), other);
 }
 
-/* Returns the name without the labels that say a port or protocol, as in "_8443._https.NAME". */
+/* Returns the name without its leading labels for a port or protocol. For example,
+ * "_8443._https.NAME" gives "NAME". */
 static const char *without_prefixes(const char *name) {
     while (name[0] == '_' && strchr(name, '.') != NULL) {
         name = strchr(name, '.') + 1;
@@ -173,7 +184,8 @@ static const char *without_prefixes(const char *name) {
     return name;
 }
 
-/* Judges a set that no service of the spec moves, by its relation to one record that moves. */
+/* Checks whether `set`, which no service of the spec moves, ought to move together with `record`.
+ * `has_moved_name` is true if the service moves a record with the same name as `set`. */
 static void judge_unmoved_set(const struct survey *survey, const struct zone_set *set,
                               const struct spec_record *record, bool has_moved_name) {
     const char *moved = record->name;
@@ -214,7 +226,8 @@ static bool is_set_of_a_region(const struct spec_record *record, const struct zo
 
 /* --- moves that the provider makes by itself --- */
 
-/* Returns what the spec wants to happen before users move, or NULL if there is nothing. */
+/* Returns a phrase for a warning, which names something that the spec requires to happen before
+ * users are moved, such as the database's move. Returns NULL if the spec requires nothing. */
 static const char *find_what_comes_first(const struct spec_service *service) {
     return service->mode != MODE_AUTO          ? "before a person has decided"
            : spec_promotes(&service->mongo)    ? "before the database has moved"
@@ -236,8 +249,10 @@ static bool has_alternative(const struct zone_listing *listing, const struct zon
     return false;
 }
 
-/* A weighted set with weight 0 answers too, while all other sets are unhealthy. The health check of
- * a latch's pair is Noctua's own, and the latch's readings say if it isn't. */
+/* Warns if a health check or EvaluateTargetHealth lets Route 53 move users without Noctua. Sets
+ * with weight 0 count too, because Route 53 answers with them while all other sets are unhealthy.
+ * If the service has a latch, its health check is assumed to be Noctua's own; the readings of the
+ * latch verify that separately. */
 static void judge_health(const struct survey *survey, const struct zone_set *set) {
     const struct spec_service *service = survey_service(survey);
     bool has_other_check = set->has_check && !spec_has_latch(service);
@@ -319,6 +334,7 @@ void zone_survey(const struct zone_view *view, struct zone_apex *apex,
     const struct survey survey = {
         &view->state->spec, view->service, view->zone, listing, apex, findings};
     char words[REASON_SIZE] = "";
+    assert(listing != NULL);
     learn_apex(listing, apex);
     judge_delegations(&survey);
     if (view->reading->obstacle[0] == '\0') {

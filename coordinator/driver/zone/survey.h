@@ -1,6 +1,6 @@
-/* What the files of a zone's survey share (driver/zone_survey.h). listing.c finds record sets and
- * follows names through a listing. survey.c judges the zone's record sets, and destinations.c the
- * names to which the spec's records lead. */
+/* Private declarations for the files that implement a zone's survey (driver/zone_survey.h).
+ * listing.c finds record sets and follows names through a listing. survey.c checks the zone's
+ * record sets, and destinations.c checks the names to which the spec's records point. */
 #ifndef DRIVER_ZONE_SURVEY_PRIVATE_H
 #define DRIVER_ZONE_SURVEY_PRIVATE_H
 
@@ -26,25 +26,26 @@ const struct zone_set *zone_listing_find(const struct zone_listing *listing, con
  * NULL if the listing shows none. */
 const char *zone_listing_owner(const struct zone_listing *listing, const char *name);
 
-/* Returns the NS set by which the zone hands `name` to other name servers, or NULL. */
+/* Returns the NS set that delegates `name` from this zone to other name servers, or NULL. */
 const struct zone_set *survey_find_delegation(const struct survey *survey, const char *name);
 
-/* Where a name leads, through the aliases and CNAMEs of the listing. */
+/* The result of following a name through the listing's aliases and CNAMEs. */
 struct survey_end {
     enum {
         END_MOVED,     /* `text` is a name that a service of the spec moves */
         END_ADDRESSES, /* `text` has the addresses */
-        END_OUTSIDE,   /* `text` is a name of which the listing can't tell more */
+        END_OUTSIDE,   /* `text` is a name that the listing can't resolve further */
         END_NOTHING,   /* `text` is a name of this zone that has no address */
     } kind;
     const char *text; /* valid as long as the listing and the name that was followed */
 };
 
-/* `type` is "A" or "AAAA". Any other type stands for both. */
+/* Follows `name` through the listing's aliases and CNAMEs, and returns where it ends. `type`
+ * selects the address family, "A" or "AAAA". Any other type means both families. */
 struct survey_end survey_follow(const struct survey *survey, const char *name, const char *type);
 
-/* Judges the targets of the service's aliases and CNAMEs in this zone. Adds a question for each
- * target that the listing can't settle. */
+/* Checks the targets of the service's aliases and CNAMEs in this zone. If the listing doesn't show
+ * whether a target has addresses, adds the target to `questions`, to be looked up. */
 void survey_destinations(const struct survey *survey, struct zone_questions *questions);
 
 #endif

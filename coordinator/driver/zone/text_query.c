@@ -1,6 +1,7 @@
 /* Asks one name server for a TXT record, for the selftest (driver/zone.h). */
 #include "driver/zone.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -50,6 +51,7 @@ static void on_server_resolved(void *context, const struct error *error,
 struct zone_text_query *zone_query_text(struct driver *driver, const struct zone_servers *servers,
                                         uint32_t server, const char *name, zone_text_cb on_text,
                                         void *context) {
+    assert(servers == NULL || server < servers->count);
     struct zone_text_query *asking = allocate_zeroed(sizeof *asking);
     asking->lookup = ((struct zone_driver *)driver)->lookup;
     asking->on_text = on_text;

@@ -1,8 +1,9 @@
-/* Keeps a node's requests to a regional API within the account's quota. AWS has a token bucket for
- * each API, account and region. The budget mirrors it with a smaller one, which gains
- * `requests_per_s` (struct aws_service) and holds what it gains in AWS_BUDGET_BURST_MS.
+/* Limits the rate of a node's requests to a regional AWS API, so that they stay within the
+ * account's quota. AWS has a token bucket for each API, account and region. The budget keeps a
+ * smaller local bucket for each of them. A local bucket gains `requests_per_s` tokens a second
+ * (struct aws_service), and refills from empty in AWS_BUDGET_BURST_MS.
  *
- * It has no clock; times are CLOCK_BOOTTIME. */
+ * The budget reads no clock. The caller passes the time, as CLOCK_BOOTTIME. */
 #ifndef AWS_BUDGET_H
 #define AWS_BUDGET_H
 
@@ -13,12 +14,14 @@
 
 #define AWS_BUDGET_BURST_MS 5000
 
-/* Each need leaves a part of the bucket to those before it. So a change doesn't wait long after the
- * read that it is computed from, however many callers only look. */
+/* The priority of a request, highest first: a change, a read from which a change is computed, and
+ * any other read. A request of lower priority must leave some tokens in the bucket for the higher
+ * priorities. So plain reads, however many, can't delay a change until the data that it was
+ * computed from is stale. */
 enum aws_need { AWS_NEED_CHANGE, AWS_NEED_READ_FOR_CHANGE, AWS_NEED_LOOK, AWS_NEED_COUNT };
 
-/* Names a bucket. Roles of one account share it. So does the node's own identity, whose role is
- * "", once `own_account` is known. */
+/* Identifies a bucket. All IAM roles of one account share a bucket. `role` is "" for the node's own
+ * AWS identity, which shares its account's bucket too once aws_budget.own_account is known. */
 struct aws_quota {
     const struct aws_service *service;
     const char *role, *region;
@@ -26,18 +29,20 @@ struct aws_quota {
 
 /* A zeroed budget is ready for use. */
 struct aws_budget {
-    struct aws_bucket *buckets; /* only those that aren't full */
+    struct aws_bucket *buckets; /* a full bucket may be missing from this list */
     /* The account of the node's own identity. It is "" until a reply has shown it. */
     char own_account[AWS_ACCOUNT_SIZE];
     /* The requests of all drivers that wait for a bucket, oldest first (driver/aws/queue.h). */
     struct queued_request *waiting;
 };
 
-/* Takes one request from the bucket, and returns 0. If the bucket has too little for this need,
- * takes nothing, and returns how long the caller must wait at least. */
+/* Takes the token for one request from the bucket, and returns 0. If the bucket has too few tokens
+ * for a request of the priority `need`, takes nothing, and returns the minimum number of
+ * milliseconds to wait before trying again. */
 uint64_t aws_budget_take(struct aws_budget *budget, const struct aws_quota *quota,
                          enum aws_need need, uint64_t now_ms);
-/* Empties the bucket after AWS has throttled a request, because other programs use it too. */
+/* Empties the local bucket. Call this when AWS has throttled a request, which shows that other
+ * programs are using up the account's quota too. */
 void aws_budget_empty(struct aws_budget *budget, const struct aws_quota *quota, uint64_t now_ms);
 void aws_budget_finish(struct aws_budget *budget);
 

@@ -16,7 +16,8 @@ enum vcpu_kind {
     VCPU_FARGATE,   /* on-demand Fargate tasks */
 };
 
-/* Says which quota limits a capacity's copies, and as whom to read it. */
+/* Identifies the vCPU quota that limits a capacity's tasks or instances, and the IAM role with
+ * which to read that quota. */
 struct vcpu_pool {
     enum vcpu_kind kind;
     char region[AWS_REGION_SIZE];
@@ -38,8 +39,8 @@ typedef void (*vcpu_quota_cb)(void *context, enum vcpu_outcome outcome, uint32_t
 
 struct aws_client;
 
-/* Makes one request, for AWS's default or for the account's own value. Calls on_read exactly once.
- * `pool` must stay valid until then. */
+/* Requests the quota from AWS: the default value if `asks_default` is true, and otherwise the
+ * account's own value. Calls on_read exactly once. `pool` must stay valid until then. */
 void vcpu_quota_ask(struct aws_client *client, const struct vcpu_pool *pool, bool asks_default,
                     vcpu_quota_cb on_read, void *context);
 

@@ -1,11 +1,12 @@
-/* The driver of zones whose primary server takes signed dynamic updates, such as Knot, BIND or
- * PowerDNS. It implements driver/zone.h. An update names the fence and the records as they were
- * read as its prerequisites, and the server applies it in full or not at all. So the update is a
- * compare-and-swap. Every message goes over TCP and is signed.
+/* The driver for DNS zones whose primary server accepts signed dynamic updates, such as Knot, BIND
+ * or PowerDNS. It implements driver/zone.h. Each update lists the previously read values of the
+ * fence and the records as its prerequisites, and the server applies the update in full or not at
+ * all. So an update is a compare-and-swap. Every message goes over TCP and is signed.
  *
- * No failure of a read is permanent, unless the target itself is invalid: a server may lose a zone
- * or a key for a while. The error is ERROR_NO_CREDENTIALS if the key, its rights or the clock are
- * the cause. Sources: RFC 2136 (updates), RFC 8945 (TSIG), RFC 7766 (TCP). */
+ * Every failed read is reported as retryable, unless the target itself is invalid, because a server
+ * may lose a zone or a key temporarily. The error is ERROR_NO_CREDENTIALS if the cause is the key,
+ * the key's permissions or a wrong clock. Sources: RFC 2136 (updates), RFC 8945 (TSIG), RFC 7766
+ * (TCP). */
 #ifndef DRIVER_RFC2136_H
 #define DRIVER_RFC2136_H
 
@@ -22,10 +23,11 @@ struct rfc2136_options {
     /* The node's secrets directory, which must outlive the driver. A key is read anew for each
      * operation. */
     const char *secrets;
-    const char *name_server; /* as `configured` of zone_lookup_init */
-    /* The limit for connecting, and then for each round trip; 0 means 5 s. */
+    const char *name_server; /* passed to zone_lookup_init as its `configured` */
+    /* The timeout for connecting, and then for each round trip; 0 means 5 s. */
     uint32_t request_timeout_ms;
-    /* After this time, a read sends no further request; 0 means 15 s. */
+    /* A read sends no further request once this much time has passed since it was requested; 0
+     * means 15 s. */
     uint32_t read_timeout_ms;
 };
 

@@ -1,8 +1,10 @@
-/* Requests a service's `public_url` as a user would, but at addresses that the caller chooses. The
- * URL's host is the Host header and the name in TLS, and the certificate is fully verified.
+/* Requests a service's `public_url` as a user would, but connects to addresses that the caller
+ * chooses. The URL's host is still used for the Host header and as the TLS server name, and the
+ * certificate is fully verified.
  *
- * A redirect is no success unless `expect` says so, because a load balancer sends it with or
- * without an application behind it. A redirect to the same host is followed at the same address. */
+ * A redirect counts as a success only if the spec's `expect` lists its status, because a load
+ * balancer can send a redirect even if no application runs behind it. A redirect to the same host
+ * is followed, using the same address. */
 #ifndef DRIVER_URL_REQUEST_H
 #define DRIVER_URL_REQUEST_H
 
@@ -11,7 +13,8 @@
 #include "base/clock.h"
 #include "core/public_url.h"
 
-/* What the requests of one caller share. It must stay in memory until the event loop has ended. */
+/* The state that all requests of one caller share. It must stay in memory until the event loop has
+ * ended. */
 struct url_client {
     uv_loop_t *loop;
     const struct clock *clock;
@@ -22,13 +25,13 @@ struct url_client {
     struct http_client *http; /* NULL until the first request */
 };
 
-/* Cancel all requests first. */
+/* Closes the client's connections. The caller must first cancel all requests that are under way. */
 void url_client_close(struct url_client *client);
 
 enum url_effort {
     URL_ANY_ADDRESS,   /* like a browser, go on to the next address if there is no connection */
     URL_EVERY_ADDRESS, /* each listed address must work; of a name's addresses, any one will do */
-    URL_CONNECT_ONLY,  /* like URL_EVERY_ADDRESS, but end after the TLS handshake */
+    URL_CONNECT_ONLY,  /* like URL_EVERY_ADDRESS, but stop after the TLS handshake */
 };
 
 /* Receives the findings, which are valid only during the call. */
@@ -36,9 +39,10 @@ typedef void (*url_request_cb)(void *context, const struct url_finding findings[
 
 struct url_request;
 
-/* Starts the request, first over IPv4 and then over IPv6. Each of `destinations` is a DNS name,
- * addresses with one on each line, or "" to leave that family out. The arguments are copied. The
- * callback fires once, and never from inside this call. The request then frees itself. */
+/* Requests the URL, first over IPv4 and then over IPv6. `destinations` says where to connect for
+ * each of the two address families: a DNS name, a list of addresses with one on each line, or "" to
+ * skip the family. The arguments are copied. The callback fires once, and never from inside this
+ * call. The request then frees itself. */
 struct url_request *url_request_start(struct url_client *client, const struct spec_public_url *url,
                                       const char *const destinations[URL_FAMILY_COUNT],
                                       enum url_effort effort, url_request_cb on_done,

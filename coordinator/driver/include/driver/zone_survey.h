@@ -1,12 +1,15 @@
-/* Judges the whole of each DNS name that a service moves, and not only the record sets that the
- * spec lists. The results are warnings (config/name_findings.h). They have no part in a zone's
- * state (driver/zone_records.h), so they never hold a move or count as a foreign change.
+/* A "survey" looks for DNS problems that would defeat a move, such as an AAAA record that the spec
+ * omits. It examines all record sets of each DNS name that a service moves, and not only those that
+ * the spec lists. The results are only warnings (config/name_findings.h). They aren't part of a
+ * zone's state (driver/zone_records.h), so they never block a move or count as somebody else's
+ * change to the zone.
  *
- * A survey has two stages. zone_survey judges the record sets that a read has listed, and says
- * which names must be looked up. zone_look_up asks a resolver, and zone_judge_answers judges its
- * answers. Only zone_look_up does I/O. The drivers of all DNS providers share this code.
+ * A survey has two stages. First, zone_survey checks the record sets that a read of the zone has
+ * listed, and returns the names that must be looked up. Then zone_look_up asks a resolver, and
+ * zone_judge_answers checks the answers. Only zone_look_up does I/O. The drivers of all DNS
+ * providers share this code.
  *
- * DNS names are spelled as in a spec: in lower case, without a last dot, and with "*" for a
+ * DNS names are spelled as in a spec: in lower case, without a trailing dot, and with "*" for a
  * wildcard. */
 #ifndef DRIVER_ZONE_SURVEY_H
 #define DRIVER_ZONE_SURVEY_H
@@ -26,13 +29,15 @@ struct zone_set {
     const char *values;
     bool is_alias;
     bool has_zero_weight;
-    /* The provider skips the set while its health check fails, or while the target of its alias is
-     * unhealthy. */
+    /* True if the set has a health check, and if it is an alias with EvaluateTargetHealth. The DNS
+     * provider leaves the set out of its answers while the check fails, or while the alias's target
+     * is unhealthy. */
     bool has_check, evaluates_target;
 };
 
-/* A zeroed struct is an empty listing. It has all record sets with the names of the target's
- * records, and those other sets of the zone that the provider's replies happened to contain. */
+/* The record sets that one read of a zone has seen. These are all sets that share a name with a
+ * record of the target, and any other sets that the provider's replies happened to contain. A
+ * zeroed struct is an empty listing. */
 struct zone_listing {
     struct zone_set *sets;
     uint32_t count;
@@ -51,8 +56,9 @@ void zone_listing_finish(struct zone_listing *listing);
 
 #define ZONE_QUESTION_MAX 32 /* targets that are looked up for one zone of a service */
 
-/* What the records at a zone's apex say. A listing of a large zone may lack them, so the caller
- * keeps this struct from one survey to the next. A zeroed struct means that nothing is known. */
+/* The zone's name and name servers, from the SOA and NS records at its apex. A listing of a large
+ * zone may lack those records, so the caller keeps this struct from one survey to the next. A
+ * zeroed struct means that nothing is known. */
 struct zone_apex {
     char name[DNS_NAME_SIZE];
     char servers[ZONE_SET_VALUES_SIZE]; /* the zone's name servers, one on each line */
@@ -61,26 +67,31 @@ struct zone_apex {
 
 enum zone_presence { ZONE_UNKNOWN, ZONE_PRESENT, ZONE_ABSENT };
 
-/* A name to which a record of the spec leads in one region, and whether it has addresses. */
+/* One look-up: the name to which an alias or CNAME of the spec points in one region, and whether
+ * that name has addresses. */
 struct zone_question {
     uint32_t record, region; /* indexes in the spec */
     char name[DNS_NAME_SIZE];
     bool wants_ipv6;
-    /* `other` is about the other family of addresses. It is asked only if `wanted` is absent. */
+    /* `wanted` says whether the name has an address of the family that `wants_ipv6` selects.
+     * `other` says the same for the other family, which is looked up only if `wanted` is
+     * ZONE_ABSENT. */
     enum zone_presence wanted, other;
 };
 
 struct zone_questions {
     uint32_t count;
     struct zone_question items[ZONE_QUESTION_MAX];
-    /* The name whose name servers are looked up, or "". It begins as the zone's apex. If that has
-     * none, it becomes the nearest name above that has some. */
+    /* The domain whose NS records are looked up, or "" for none. It starts as the zone's apex. If
+     * the resolver finds no NS records there, it is shortened to the nearest parent domain that has
+     * some. */
     char domain[DNS_NAME_SIZE];
     char servers[ZONE_SET_VALUES_SIZE]; /* one on each line; "" if unknown */
 };
 
-/* Adds the findings about view->reading, which must have a listing, and updates *apex. Fills
- * *ret_questions with what remains to be looked up. */
+/* Checks the record sets in view->reading, which must have a listing, and adds warnings to
+ * `findings`. Updates *apex, and fills *ret_questions with the names that must still be looked
+ * up. */
 void zone_survey(const struct zone_view *view, struct zone_apex *apex,
                  struct name_findings *findings, struct zone_questions *ret_questions);
 
@@ -91,16 +102,18 @@ struct zone_lookups;
 /* `questions` has the answers, and is valid only during the call. */
 typedef void (*zone_looked_up_cb)(void *context, const struct zone_questions *questions);
 
-/* Asks the node's resolver the questions, which are copied. The callback fires once, and never from
- * inside this call. Returns NULL, without a callback, if there is no question or if the node asks
- * no name server. `driver` is the zone's driver. */
+/* Looks up the names in `questions` with the node's resolver. `questions` is copied, and `driver`
+ * is the zone's driver. The callback fires once, and never from inside this call. Returns NULL, and
+ * never calls back, if there is nothing to look up or if DNS queries are turned off on this
+ * node. */
 struct zone_lookups *zone_look_up(struct driver *driver, const struct zone_questions *questions,
                                   zone_looked_up_cb on_done, void *context);
 /* Cancels the look-ups without calling their callback. The driver may already be closed. */
 void zone_lookups_cancel(struct zone_lookups *lookups);
 
-/* Adds the findings about a resolver's answers (zone/destinations.c). A question without an answer
- * gives no finding. `service` and `zone` are indexes in the spec. */
+/* Checks the resolver's answers in `questions`, and adds warnings to `findings`. A look-up that got
+ * no answer causes no warning. `service` and `zone` are indexes in the spec. Defined in
+ * zone/destinations.c. */
 void zone_judge_answers(const struct spec *spec, uint32_t service, uint32_t zone,
                         const struct zone_apex *apex, const struct zone_questions *questions,
                         struct name_findings *findings);
