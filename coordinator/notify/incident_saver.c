@@ -1,9 +1,12 @@
-/* Writes the file `incidents` from the main loop, which must not wait for a stalled disk.
+/* Saves the file `incidents` for the main loop, which must not block on a stalled disk.
  *
- * The file should name an incident before its page leaves: if the process ended in between, nobody
- * would end the incident. But the page must also leave when the disk hangs. So a thread writes the
- * file, and the loop waits for that thread at most WAIT_MS. After a write that took longer, the
- * loop doesn't wait again until a write has been quick. Nobody waits for the sync that follows. */
+ * An incident should be in the file before its alarm is sent. Otherwise, if the process died
+ * between the two, the restarted node wouldn't know of the incident, and would never resolve it.
+ * But the alarm must also be sent when the disk hangs. So a separate thread writes the file, and
+ * the main loop waits for that thread for at most WAIT_MS. After a slower write, the loop stops
+ * waiting until a write has been fast again. The loop never waits for the directory sync that
+ * follows the write. */
+#include <assert.h>
 #include <limits.h>
 #include <pthread.h>
 #include <string.h>
@@ -18,10 +21,14 @@
 static struct {
     pthread_mutex_t mutex;
     pthread_cond_t ended;
-    bool is_slow;    /* the last write took longer than WAIT_MS */
-    bool is_writing; /* the thread then has the members below */
+    bool is_slow; /* the last write took longer than WAIT_MS */
+    /* While this is true, the writing thread owns the members below, and the main loop must not
+     * touch them. */
+    bool is_writing;
     const struct node_config *config;
-    struct buffer text; /* kept until the caller has learned the result */
+    /* The text being written. It is kept until incident_file_save has returned the write's
+     * result. */
+    struct buffer text;
     struct error error;
 } saver = {.mutex = PTHREAD_MUTEX_INITIALIZER, .ended = PTHREAD_COND_INITIALIZER};
 
@@ -40,9 +47,11 @@ static void *write_file(void *unused) {
     return NULL;
 }
 
-/* The caller of this function and of the next two holds the mutex. */
+/* Starts a thread that writes a copy of `text`. If that isn't possible, sets saver.error instead.
+ * The caller must hold the mutex. */
 static void begin_write(const struct node_config *config, const struct buffer *text) {
     pthread_t thread;
+    assert(!saver.is_writing);
     saver.config = config;
     buffer_finish(&saver.text);
     saver.is_writing = buffer_append(&saver.text, text->data, text->size_bytes) &&
@@ -55,6 +64,8 @@ static void begin_write(const struct node_config *config, const struct buffer *t
     }
 }
 
+/* Waits up to WAIT_MS for the write to end, or not at all if the last write was slow. The caller
+ * must hold the mutex. */
 static void await_quick_write(void) {
     struct timespec until;
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
@@ -65,6 +76,9 @@ static void await_quick_write(void) {
     }
 }
 
+/* Returns whether a write of this same text has ended after the main loop stopped waiting for it,
+ * so that its result is still to be returned. The caller must hold the mutex, and no write may be
+ * running. */
 static bool was_written_late(const struct buffer *text) {
     return saver.text.size_bytes == text->size_bytes &&
            memcmp(saver.text.data, text->data, text->size_bytes) == 0;

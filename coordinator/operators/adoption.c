@@ -1,5 +1,6 @@
-/* Chooses the region of an adoption from what the targets say: for `noctuactl adopt --all`, and for
- * a single service that awaits adoption after a recovery. */
+/* Chooses the region in which to adopt a service, from what the leader reads in the service's
+ * targets. This serves `noctuactl adopt --all`, and the adoption of a single service after a
+ * recovery. */
 #include "base/text.h"
 #include "explain/adoption.h"
 #include "explain/concern.h"
@@ -9,7 +10,9 @@
 
 #define STILL_READING "the leader is still reading the services' targets"
 
-static bool can_find(struct operator_request *request) {
+/* Returns true if this node can find out from the targets where a service runs, which only the
+ * leader can. Otherwise answers the request with an error, and returns false. */
+static bool check_that_node_reads_targets(struct operator_request *request) {
     if (request->is_stale) {
         request_fail_not_leader(request);
         return false;
@@ -41,17 +44,19 @@ bool adoption_take_region(struct operator_request *request, const struct facts *
     const Noctua__MoveRequest *move = request->message->move;
     const struct service *s = &facts->state->services[service];
     struct adoption_verdict verdict;
-    if (!can_find(request)) {
+    if (!check_that_node_reads_targets(request)) {
         return false;
     }
-    /* The command rests on the clues that its dry run showed. The adoption's steps read the targets
-     * again. */
+    /* Only a dry run needs fresh readings. The real command uses the readings that its dry run
+     * showed to the person. That is safe, because the adoption's steps read the targets again. */
     const struct whereabouts *found = find(request, service, move->dry_run);
     if (found == NULL) {
         request_put_off(request, STILL_READING);
         return false;
     }
     adoption_judge(facts->state, service, found, &verdict);
+    /* A person can settle an unclear verdict by naming the region. To accept the fence of another
+     * group, the person must also skip the gate `target_ready`. */
     bool is_named = move->to[0] != '\0';
     bool overrules =
         is_named &&
@@ -80,6 +85,8 @@ static void set_state(json_t *row, const char *state, const char *why, const cha
     document_set(row, "command", document_text(command));
 }
 
+/* Fills in the service's row for `adopt --all`: either the planned adoption, or the reason why the
+ * service is skipped, with a command that a person can use instead. */
 static void describe_plan(const struct facts *facts, uint32_t service,
                           const struct whereabouts *found, json_t *row) {
     const struct service *s = &facts->state->services[service];
@@ -135,7 +142,7 @@ static json_t *describe_service(const struct operator_request *request, const st
 void operator_adoption_answer(struct operator_request *request, const struct facts *facts) {
     const struct state *state = facts->state;
     bool is_complete = true;
-    if (!can_find(request)) {
+    if (!check_that_node_reads_targets(request)) {
         return;
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

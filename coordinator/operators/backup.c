@@ -1,16 +1,20 @@
-/* `noctuactl backup`. The leader encodes its state after a barrier, so a backup has every command
- * that was answered before it was asked for. The file may be larger than a reply. So the leader
- * keeps it, and the client fetches one part with each request, which other nodes pass on as usual.
+/* Answers `noctuactl backup`. The leader encodes its state after a Raft barrier, so the backup
+ * includes every command that was acknowledged before the backup was requested. The file may be too
+ * large for one reply. So the leader keeps the file in memory, and the client fetches one part with
+ * each request. Other nodes forward these requests to the leader as usual.
  *
- * A viewer may take a backup, because a viewer may read the state anyway, and a scheduled job
- * shouldn't hold a certificate that can move services. */
+ * The role viewer is enough to take a backup. A viewer may read the state anyway, and a scheduled
+ * job shouldn't need a certificate that can move services. */
 #include "base/text.h"
 #include "codec/backup_codec.h"
 #include "server_private.h"
 
-/* Small enough not to delay Raft's messages, which share the link to a node that passes it on. */
+#include <assert.h>
+
+/* The size of one part. If a follower forwards the request, the part travels over the same link as
+ * Raft's messages, so it must be small enough not to delay them. */
 #define PART_BYTES (256 * 1024)
-#define KEPT_MS 15000 /* after the last request for a part */
+#define KEPT_MS 15000 /* how long a backup is kept after the last request for a part */
 
 static struct kept_backup *find_kept(struct operator_server *server, uint64_t id) {
     for (size_t i = 0; i < ARRAY_LENGTH(server->backups); i++) {
@@ -26,8 +30,9 @@ static void forget(struct kept_backup *kept) {
     *kept = (struct kept_backup){0};
 }
 
-/* Returns an empty place, or else that of a backup whose last part was sent, or NULL. Such a backup
- * is kept while there is room, because its client may repeat the last request. */
+/* Returns a slot for a new backup, or NULL if all slots are busy. Prefers an empty slot to the slot
+ * of a backup that has been sent completely, because that backup's client may still repeat its last
+ * request. */
 static struct kept_backup *find_room(struct operator_server *server) {
     struct kept_backup *room = NULL;
     for (size_t i = 0; i < ARRAY_LENGTH(server->backups); i++) {
@@ -37,12 +42,15 @@ static struct kept_backup *find_room(struct operator_server *server) {
     return room;
 }
 
+/* Encodes the state into a free slot, and returns the slot. If no backup can be made now, answers
+ * the request with the reason, and returns NULL. */
 static struct kept_backup *take_backup(struct operator_request *request,
                                        const struct facts *facts) {
     struct kept_backup *kept = find_room(request->server);
     struct error error;
     if (facts->state->spec_index == 0) {
-        /* A group that has lost all its disks must not replace its good backup with nothing. */
+        /* A group that has lost all its disks starts empty. Refuse, so that a scheduled job doesn't
+         * overwrite the last good backup with an empty one. */
         request_fail(request, EXIT_CODE_REFUSED, "NO_REVISION",
                      "the group has no spec, so there is nothing to back up");
         return NULL;
@@ -71,6 +79,7 @@ static struct kept_backup *take_backup(struct operator_request *request,
 }
 
 static void send_part(struct operator_request *request, struct kept_backup *kept) {
+    assert(kept->file.size_bytes > 0);
     uint64_t offset = request->message->backup->offset;
     if (offset >= kept->file.size_bytes) {
         request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "the backup has only %zu bytes",

@@ -1,6 +1,8 @@
-/* `selftest`: chooses the test's names, begins the test on the leader, and puts its results into
- * words (core/selftest.h). The report has only this file's sentences, and numbers. Whatever names
- * the user's zone or quotes the provider goes into `notes`, which noctuactl prints apart. */
+/* Answers `noctuactl selftest`: chooses the DNS names for the test, starts the test on the leader,
+ * and describes its results (core/selftest.h). The report itself contains only numbers and the
+ * fixed sentences of this file. Any text that names the user's zone or quotes the DNS provider goes
+ * under the key `notes`, which noctuactl prints separately. */
+#include <assert.h>
 #include <ctype.h>
 #include <openssl/sha.h>
 #include <string.h>
@@ -13,7 +15,9 @@
 #include "explain/words.h"
 #include "server_private.h"
 
-#define DOMAIN_LENGTH_MAX 200 /* leaves room for the test's two labels */
+/* The longest domain that a test accepts. The test puts two more labels in front of the domain, and
+ * the result must still be a valid DNS name. */
+#define DOMAIN_LENGTH_MAX 200
 
 static const struct {
     const char *name, *passed;
@@ -59,7 +63,9 @@ _Static_assert(SELFTEST_LIMIT_MS == 120000, "the text of SELFTEST_LATE names the
 
 /* --- the plan --- */
 
-/* The spec lacks a hosted zone's domain. Returns the shortest of the service's names there. */
+/* Returns the shortest name among the service's records in this zone, without a leading "*.". That
+ * name serves as the test's domain, because the spec has only the ID of a Route 53 hosted zone, not
+ * its domain. */
 static const char *find_domain(const struct spec_service *service, uint32_t zone) {
     const char *shortest = "";
     for (uint32_t i = 0; i < service->record_count; i++) {
@@ -73,8 +79,9 @@ static const char *find_domain(const struct spec_service *service, uint32_t zone
     return shortest;
 }
 
-/* Copies the zone's settings from the first service that has the zone, and returns a domain in the
- * zone. Returns NULL if no service has the zone. */
+/* Looks for the zone with this ID in the spec. Copies its settings to *ret from the first service
+ * that uses the zone, and returns a domain within the zone. Returns NULL if no service uses the
+ * zone. */
 static const char *find_zone(const struct spec *spec, const char *id, struct spec_zone *ret) {
     for (uint32_t s = 0; s < spec->service_count; s++) {
         const struct spec_service *service = &spec->services[s];
@@ -88,6 +95,7 @@ static const char *find_zone(const struct spec *spec, const char *id, struct spe
     return NULL;
 }
 
+/* Returns whether any service has a record or a fence at or below `domain`. */
 static bool has_names_within(const struct spec *spec, const char *domain) {
     bool has = false;
     for (uint32_t s = 0; s < spec->service_count; s++) {
@@ -106,7 +114,8 @@ static bool consists_of(const char *text, const char *characters) {
     return text[0] != '\0' && text[strspn(text, characters)] == '\0';
 }
 
-/* Copies a name in lower case, without a last dot. Returns false for a wrong or too long name. */
+/* Copies a DNS name in lower case and without a trailing dot. Returns false if the name is
+ * malformed or too long. */
 static bool copy_name(const char *text, char to[DOMAIN_LENGTH_MAX + 1]) {
     if (!text_copy(to, DOMAIN_LENGTH_MAX + 1, text)) {
         return false;
@@ -118,6 +127,8 @@ static bool copy_name(const char *text, char to[DOMAIN_LENGTH_MAX + 1]) {
            strstr(to, "..") == NULL && !text_ends_with(to, ".");
 }
 
+/* Validates the request, and fills `plan` with the zone and the names that the test will use. If
+ * the request is invalid, answers it with an error and returns false. */
 static bool make_plan(struct operator_request *request, const struct state *state,
                       struct selftest_plan *plan) {
     const Noctua__SelftestRequest *asked = request->message->selftest;
@@ -149,7 +160,8 @@ static bool make_plan(struct operator_request *request, const struct state *stat
         return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
                             "an own zone is tested below its own name: leave the domain out");
     }
-    /* Groups that share a zone must not take each other's records for leftovers. */
+    /* The test's names include a hash of the group's name. Otherwise, if two groups shared a zone,
+     * one could mistake the other's test records for its own leftovers, and delete them. */
     (void)SHA256((const uint8_t *)state->cluster, strlen(state->cluster), digest);
     text_to_hex(digest, SELFTEST_ID_LENGTH / 2, hash);
     plan->zone.fence_name[0] = '\0';
@@ -197,6 +209,7 @@ static json_t *describe_check(const struct selftest_report *report, enum selftes
     return row;
 }
 
+/* Returns a note that says which permissions the test needs in the zone. */
 static json_t *describe_rights(const struct spec_zone *zone) {
     if (zone->server[0] != '\0') {
         return document_format(
@@ -214,7 +227,10 @@ static json_t *describe_rights(const struct spec_zone *zone) {
         zone->fence_name);
 }
 
-/* Knot's refusal for lack of rights has no signature, and so counts as no answer. */
+/* Returns the report's notes: the details of the checks' results, and advice. The advice on
+ * permissions is also given if a user's own name server gives no usable answer when the test
+ * creates a record. The reason is that the name server Knot doesn't sign its refusal when a key
+ * lacks permission, and an unsigned reply counts as no answer. */
 static json_t *list_notes(const struct selftest_plan *plan, const struct selftest_report *report) {
     json_t *notes = json_array();
     bool may_lack_rights = false, is_foreign = false;
@@ -251,6 +267,7 @@ static json_t *list_notes(const struct selftest_plan *plan, const struct selftes
     return notes;
 }
 
+/* Returns the things that the selftest can't verify, and that a person should test by hand. */
 static json_t *list_steps_by_hand(const struct spec_zone *zone) {
     static const char *const of_all[] = {
         "Only the leader's credentials were used. Repeat the test after `transfer-leader` to each "
@@ -280,6 +297,7 @@ static json_t *list_steps_by_hand(const struct spec_zone *zone) {
 static void describe_report(const struct selftest_plan *plan, const struct selftest_report *report,
                             struct answer *answer) {
     json_t *document = answer->document, *rows = json_array();
+    assert(report->is_over);
     enum selftest_finding worst = SELFTEST_PASSED;
     for (enum selftest_check check = 0; check < SELFTEST_CHECK_COUNT; check++) {
         document_append(rows, describe_check(report, check));

@@ -1,5 +1,6 @@
-/* The concern about a standby that Noctua has scaled up because of a suspicion
- * (core/early_raise.h). It pages nobody. rows.h describes how its function is called. */
+/* Detects the concern about a standby that Noctua has scaled up ("raised") because it suspected an
+ * outage, before any failover was decided (core/early_raise.h). This concern has no alarm. rows.h
+ * describes how the function that detects a concern is called. */
 #include "core/early_raise.h"
 #include "explain/concern.h"
 #include "explain/copies.h"
@@ -7,8 +8,9 @@
 #include "explain/words.h"
 #include "rows.h"
 
-/* Whether the leader's last readings show no more copies in the region than the spec's `standby`.
- * The requests to raise it may have failed, or somebody may have lowered it by hand. */
+/* Returns whether, in the leader's last readings, no capacity in the region is set to more copies
+ * than the spec's key `standby` says. That can happen to a raised standby if the requests to scale
+ * it up failed, or if somebody has scaled it down by hand. */
 static bool looks_lowered(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     bool is_low = true;
@@ -19,6 +21,8 @@ static bool looks_lowered(const struct facts *facts, uint32_t service, uint32_t 
     return is_low;
 }
 
+/* Writes the concern about a standby that was scaled up for a failover which never came. Suggests
+ * the command that scales the standby down, unless a gate would refuse that command. */
 static void say_still_raised(const struct facts *facts, uint32_t service, uint32_t region,
                              struct concern *concern) {
     const char *name = facts->state->services[service].name;
@@ -48,7 +52,8 @@ static void say_still_raised(const struct facts *facts, uint32_t service, uint32
                                     : "To lower it");
 }
 
-/* Names the first capacity that has trouble, such as a refused request or an exhausted quota. */
+/* Writes the concern about a standby that is being scaled up now. The text names the first capacity
+ * that has a problem, such as a refused request or an exhausted quota. */
 static void say_rising(const struct facts *facts, uint32_t service, uint32_t region,
                        struct concern *concern) {
     const struct spec_service *spec = &facts->state->spec.services[service];
@@ -74,7 +79,8 @@ bool concern_standby_raised(const struct facts *facts, uint32_t service, struct 
         say_rising(facts, service, (uint32_t)__builtin_ctz(rising), concern);
         return true;
     }
-    /* During a suspicion or an operation, the copies may yet be needed. */
+    /* During a suspicion or an operation, the extra copies may still be needed, so don't suggest
+     * scaling them down. */
     if (s->raised_early == 0 || s->suspect.open || execution_is_open(&s->execution)) {
         return false;
     }

@@ -1,9 +1,11 @@
-/* Completes `status` for a group with many services. One outage then gives each service the same
- * concern, and the one service that differs is easily overlooked. So this file marks the concerns
- * that are alike, lists the failovers that one command can approve, and sums up such an outage by
- * region. noctuactl and the web page both rely on the result, so they agree. See sections.h. */
+/* Makes the output of `status` readable for a group with many services. The outage of a region
+ * gives each of its services the same concern, so a service with a different problem is easily
+ * overlooked. This file therefore marks the concerns that say the same thing, lists the failovers
+ * that one command can approve, and summarizes the outage by region. noctuactl and the web page
+ * both display this result, so they agree. See sections.h. */
 #include "sections.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,9 +22,12 @@
 #include "explain/replica_set.h"
 #include "explain/words.h"
 
-#define MANY_MIN 3          /* with so many services in one outage, the summary counts them */
-#define REGIONS_NAMED_MAX 3 /* in the summary */
-#define SUMMARY_SIZE 4096   /* a name for each fate in each named region fits */
+/* If an outage affects at least this many services, the summary counts the services. */
+#define MANY_MIN 3
+#define REGIONS_NAMED_MAX 3 /* the most regions that the summary names */
+/* The size of the summary's text. It has room for a service's name for each value of enum fate, in
+ * each of the named regions. */
+#define SUMMARY_SIZE 4096
 
 /* Returns the index of the service that a row of `concerns` is about, or NONE_INDEX. */
 static uint32_t service_of(const struct facts *facts, const json_t *concern) {
@@ -31,8 +36,9 @@ static uint32_t service_of(const struct facts *facts, const json_t *concern) {
 
 /* --- the failovers that wait for approval --- */
 
-/* Whether only an approval keeps the service from failing over. If so, stores the regions of that
- * move. An undo or a redirection doesn't count, because it may lead back into the failed region. */
+/* Returns whether a person's approval is all that the service's failover still needs. If so, stores
+ * the regions that the failover leads from and to. A move that waits to be undone or redirected
+ * doesn't count, because approving that may send the service back into the failed region. */
 static bool waits_for_approval(const struct facts *facts, uint32_t service, uint32_t *ret_from,
                                uint32_t *ret_to) {
     struct outage outage;
@@ -51,11 +57,17 @@ static bool waits_for_approval(const struct facts *facts, uint32_t service, uint
 
 /* The failovers that wait for approval. */
 struct approvals {
-    json_t *rows[REGION_MAX];     /* by the region that they leave; NULL if there is none */
-    uint32_t region[SERVICE_MAX]; /* NONE_INDEX for a service that doesn't wait */
+    /* For each region, a JSON array of the waiting failovers out of that region, or NULL if there
+     * are none. */
+    json_t *rows[REGION_MAX];
+    /* For each service, the region that its waiting failover would leave. It is NONE_INDEX if the
+     * service doesn't wait for approval. */
+    uint32_t region[SERVICE_MAX];
 };
 
-/* Fills *ret, and returns the value of the key `approvals`, which owns the rows. */
+/* Finds the failovers that wait for approval, and fills *ret. Returns the JSON array for the key
+ * `approvals` of `status`. The pointers in ret->rows point into that array, and hold no references
+ * of their own. */
 static json_t *find_approvals(const struct facts *facts, struct approvals *ret) {
     const struct state *state = facts->state;
     json_t *regions = json_array();
@@ -67,6 +79,7 @@ static json_t *find_approvals(const struct facts *facts, struct approvals *ret) 
             continue;
         }
         ret->region[s] = r;
+        assert(r < REGION_MAX);
         if (ret->rows[r] == NULL) {
             const char *name = document_region_name(state, r);
             json_t *region = json_pack("{s:s, s:s, s:[]}", "region", name, "command",
@@ -84,7 +97,8 @@ static json_t *find_approvals(const struct facts *facts, struct approvals *ret) 
     return regions;
 }
 
-/* Returns the region for which `approve --from` would answer this concern, or NONE_INDEX. */
+/* If the concern asks for an approval that `noctuactl approve --from REGION` would give, returns
+ * the index of that region. Otherwise returns NONE_INDEX. */
 static uint32_t approved_with(const struct facts *facts, const struct approvals *approvals,
                               const json_t *concern) {
     uint32_t service = service_of(facts, concern);
@@ -105,9 +119,10 @@ static void append_without_numbers(char *to, size_t size, const char *text) {
     }
 }
 
-/* Writes a key that is equal for concerns that say the same of different services. The text of a
- * concern about an outage names each service's own check, so the codes in the service's `row` of
- * `status` are compared instead. */
+/* Writes a key for grouping concerns: two concerns get the same key if they say the same thing
+ * about different services. Normally the key is made from the concern's text, without its numbers.
+ * But the text about an outage names a check, which differs between services. So the key for an
+ * outage is made from fields of `row`, the service's row of `status`. */
 static void write_likeness(const json_t *concern, const json_t *row, char *key, size_t size) {
     const json_t *next = json_object_get(row, "next");
     const char *region = json_member_text(concern, "region");
@@ -118,7 +133,7 @@ static void write_likeness(const json_t *concern, const json_t *row, char *key, 
         return;
     }
     if (text_equal(json_member_text(next, "obstacle"), "no_quorum")) {
-        return; /* no other difference matters */
+        return; /* without a quorum, the differences between services don't matter */
     }
     (void)text_append(key, size, "%s|%s|%s|%s|%s|%s|%s", json_member_text(row, "mode"),
                       json_member_text(row, "state"), json_member_text(row, "target"),
@@ -141,8 +156,13 @@ static bool moves_by_itself(const json_t *status, uint32_t service) {
     return text_equal(json_member_text(next, "action"), "move");
 }
 
-/* Returns the position of the concern that stands for those with this likeness. `examples` has one
- * JSON number for each likeness, which all its concerns share, so a later concern can change it. */
+/* Concerns with the same key from write_likeness form a group, and one of them is shown as the
+ * group's example: the first, or in an outage the concern with the shortest countdown. Returns a
+ * JSON number with the index of the example for the concern at `position`. Returns NULL if that
+ * concern isn't about a service.
+ *
+ * `examples` maps each key to its JSON number. All concerns of a group hold a reference to the same
+ * number, so choosing a new example also updates the earlier concerns. */
 static json_t *find_example(const struct facts *facts, const json_t *status, size_t position,
                             json_t *examples) {
     const json_t *concerns = json_object_get(status, "concerns");
@@ -165,6 +185,8 @@ static json_t *find_example(const struct facts *facts, const json_t *status, siz
     return json_incref(example);
 }
 
+/* Returns a command that deals with this concern for several services at once: the approval of all
+ * failovers out of the region, or a veto of all moves. Returns NULL if neither applies. */
 static json_t *command_for_all(const struct facts *facts, const struct approvals *approvals,
                                const json_t *status, const json_t *concern) {
     uint32_t region = approved_with(facts, approvals, concern);
@@ -177,6 +199,7 @@ static json_t *command_for_all(const struct facts *facts, const struct approvals
     return can_be_stopped ? document_text(ADVICE(veto_all)) : NULL;
 }
 
+/* Adds the keys `alike` and `command_for_all` to each concern of `status` (see sections.h). */
 static void mark_concerns(const struct facts *facts, const struct approvals *approvals,
                           json_t *status) {
     json_t *examples = json_object();
@@ -192,9 +215,11 @@ static void mark_concerns(const struct facts *facts, const struct approvals *app
 
 /* --- the summary of an outage of many services --- */
 
-/* What becomes of a service in its region's outage, in the order in which the summary tells it. */
+/* What happens to a service during the outage of its region. The summary lists the services in the
+ * order of these values. */
 enum fate { BLOCKED, STUCK, STAYS, WAITS, WILL_ASK, WILL_MOVE, MOVING, MOVED, FATE_COUNT };
 
+/* The words for each fate: first for one service, then for several. */
 static const char *const fate_words[FATE_COUNT][2] = {
     [BLOCKED] = {"is blocked", "are blocked"},
     [STUCK] = {"has a move that is held up", "have moves that are held up"},
@@ -206,8 +231,9 @@ static const char *const fate_words[FATE_COUNT][2] = {
     [MOVED] = {"has failed over", "have failed over"},
 };
 
-/* Returns FATE_COUNT if the concern isn't about an outage of the region that the service is in, or
- * is leaving. `row` is the service's row of `status`. */
+/* Returns the service's fate, as far as this concern shows it. `row` is the service's row of
+ * `status`. Returns FATE_COUNT if the concern isn't about an outage of the region that the service
+ * is in or is leaving. */
 static enum fate fate_of(const json_t *concern, const json_t *row, bool can_be_approved) {
     const char *alarm = json_member_text(concern, "alarm");
     const char *action = json_member_text(json_object_get(row, "next"), "action");
@@ -233,7 +259,7 @@ static enum fate fate_of(const json_t *concern, const json_t *row, bool can_be_a
     return text_equal(action, "move") ? WILL_MOVE : WILL_ASK;
 }
 
-/* Some services: how many, and the index of the first. */
+/* A set of services, of which only the count and the index of the first service are kept. */
 struct some {
     uint32_t count, first;
 };
@@ -242,16 +268,23 @@ static void add_service(struct some *some, uint32_t service) {
     some->first = some->count++ == 0 ? service : some->first;
 }
 
+/* The counts from which the summary is written. `all` and `by_fate` count the services in each
+ * region's outage. `regions` lists the regions that the summary names. */
 struct tally {
     struct some all[REGION_MAX], by_fate[REGION_MAX][FATE_COUNT];
-    struct some others; /* with an urgent concern, and in none of the named regions' outages */
+    /* The services that the summary mentions as "also need attention": they have an urgent concern
+     * that the outages of the named regions don't explain. */
+    struct some others;
     uint32_t regions[REGIONS_NAMED_MAX], region_count;
     bool is_counted[SERVICE_MAX];
-    uint32_t soonest[REGION_MAX]; /* of the services that will move, the one that moves first */
+    /* For each region, the service whose automatic failover will begin first. */
+    uint32_t soonest[REGION_MAX];
 };
 
-/* Returns false if the region is NONE_INDEX, or the summary has no room to name it. */
+/* Adds the service to the counts of the region's outage. Returns false, and counts nothing, if the
+ * region is NONE_INDEX, or if the summary already names REGIONS_NAMED_MAX other regions. */
 static bool count_service(struct tally *tally, uint32_t service, uint32_t region, enum fate fate) {
+    assert(fate < FATE_COUNT && !tally->is_counted[service]);
     if (region == NONE_INDEX ||
         (tally->all[region].count == 0 && tally->region_count == REGIONS_NAMED_MAX)) {
         return false;
@@ -265,7 +298,8 @@ static bool count_service(struct tally *tally, uint32_t service, uint32_t region
     return true;
 }
 
-/* Counts each service once, by the first of its concerns that tells its fate. */
+/* Fills *ret from the concerns of `status`. Each service is counted once, with the fate from the
+ * first of its concerns for which fate_of returns a fate. */
 static void count_services(const struct facts *facts, const struct approvals *approvals,
                            const json_t *status, struct tally *ret) {
     bool is_urgent[SERVICE_MAX] = {false};
@@ -281,7 +315,9 @@ static void count_services(const struct facts *facts, const struct approvals *ap
         enum fate fate = fate_of(concern, row_of(status, s),
                                  approved_with(facts, approvals, concern) != NONE_INDEX);
         if (fate != FATE_COUNT && count_service(ret, s, r, fate)) {
-            /* A move doesn't explain an urgent concern, so such a service is also named. */
+            /* If the service had an urgent concern earlier in the list, "is moving" would hide that
+             * problem. So a moving service stays marked as urgent, and is also counted in
+             * `others`. */
             is_urgent[s] = is_urgent[s] && fate == MOVING;
             if (fate == WILL_MOVE &&
                 (ret->by_fate[r][fate].count == 1 ||
@@ -299,6 +335,7 @@ static void count_services(const struct facts *facts, const struct approvals *ap
     }
 }
 
+/* Counts the services that have already failed over from a region which still looks down. */
 static void count_finished_failovers(const struct facts *facts, struct tally *tally) {
     for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
         if (!tally->is_counted[s]) {
@@ -307,7 +344,9 @@ static void count_finished_failovers(const struct facts *facts, struct tally *ta
     }
 }
 
-/* Whether the summary should count services: an outage has many, and nothing else matters more. */
+/* Returns whether the usual summary should be replaced with counts of services. That requires an
+ * outage with at least MANY_MIN services. But if all counted services are merely moving, and
+ * `status` has an urgent concern, the usual summary stays, because that concern matters more. */
 static bool needs_counting(const struct tally *tally, const json_t *status) {
     bool has_many = false;
     bool is_urgent = false;
@@ -321,6 +360,7 @@ static bool needs_counting(const struct tally *tally, const json_t *status) {
 /* Appends "shop is blocked" or "28 services are blocked". */
 static void say_some(const struct state *state, struct some some, const char *const words[2],
                      char text[SUMMARY_SIZE]) {
+    assert(some.count > 0);
     if (some.count == 1) {
         (void)text_append(text, SUMMARY_SIZE, "%s %s", state->services[some.first].name, words[0]);
     } else {
@@ -328,7 +368,8 @@ static void say_some(const struct state *state, struct some some, const char *co
     }
 }
 
-/* Appends ", the first in 18s": the time that is left for a veto. */
+/* Appends when the first automatic failover out of the region begins, such as ", the first in 18s".
+ * A person has that long to veto the failover. */
 static void say_first_move(const struct facts *facts, const struct tally *tally, uint32_t region,
                            char text[SUMMARY_SIZE]) {
     struct countdown countdown;
@@ -366,11 +407,14 @@ static void say_region(const struct facts *facts, const struct tally *tally, uin
             said += some.count;
         }
     }
+    assert(said == tally->all[region].count);
     (void)text_append(text, SUMMARY_SIZE, ".");
 }
 
-/* Writes the command that concerns the most services, with its purpose. Both stay empty if there is
- * none. An approval comes before a veto, because nothing happens without it. */
+/* Chooses the command that the summary suggests, and writes the command and its purpose. The first
+ * choice is to approve the failovers out of the region with the most waiting services, because
+ * those failovers don't happen without a person. The second choice is to veto all moves, if a
+ * service is about to move. If neither applies, both texts stay empty. */
 static void choose_command(const struct state *state, const struct tally *tally,
                            char purpose[CONCERN_TEXT_SIZE], char command[ADVICE_SIZE]) {
     uint32_t most = 0;
@@ -390,6 +434,7 @@ static void choose_command(const struct state *state, const struct tally *tally,
     }
 }
 
+/* Sets the keys `summary` and `summary_parts` of `status` from the counts. */
 static void summarize(const struct facts *facts, const struct tally *tally, json_t *status) {
     static const char *const attention[2] = {"also needs attention.", "also need attention."};
     char statement[SUMMARY_SIZE] = "";

@@ -1,6 +1,6 @@
-/* The summary of `status` while there is no concern. Only the leader says "All is well", and only
- * if none of the remarks in this file applies. A remark is about something that needs no alarm, but
- * that a person wouldn't call well, such as a silent node. See sections.h. */
+/* Writes the summary of `status` when there is no concern. Only the leader says "All is well", and
+ * only if none of the remarks in this file applies. A remark mentions a problem that is too small
+ * for an alarm, but that would make "All is well" untrue, such as a silent node. See sections.h. */
 #include "sections.h"
 
 #include <inttypes.h>
@@ -13,7 +13,7 @@
 #include "explain/outage.h"
 #include "explain/words.h"
 
-/* One service, and what `status` has already found out about it. */
+/* The service that a remark examines, with the results that `status` already has for it. */
 struct subject {
     const struct facts *facts;
     uint32_t service;
@@ -25,7 +25,7 @@ struct subject {
 /* If the remark applies to the service, writes calm->sentence and returns true. */
 typedef bool remark(const struct subject *subject, struct concern *calm);
 
-static bool operation_is_open(const struct subject *subject, struct concern *calm) {
+static bool remark_on_open_operation(const struct subject *subject, struct concern *calm) {
     char words[CONCERN_TEXT_SIZE] = "The ";
     if (!execution_is_open(&subject->s->execution)) {
         return false;
@@ -36,7 +36,7 @@ static bool operation_is_open(const struct subject *subject, struct concern *cal
     return true;
 }
 
-static bool step_was_given_up(const struct subject *subject, struct concern *calm) {
+static bool remark_on_debt(const struct subject *subject, struct concern *calm) {
     const struct service *s = subject->s;
     if (!service_is_managed(s) || s->debt_count == 0) {
         return false;
@@ -49,7 +49,7 @@ static bool step_was_given_up(const struct subject *subject, struct concern *cal
     return true;
 }
 
-static bool node_is_silent(const struct subject *subject, struct concern *calm) {
+static bool remark_on_silent_nodes(const struct subject *subject, struct concern *calm) {
     const struct state *state = subject->facts->state;
     uint32_t count = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -75,7 +75,7 @@ static bool node_is_silent(const struct subject *subject, struct concern *calm) 
     return count > 0;
 }
 
-static bool region_is_unwell(const struct subject *subject, struct concern *calm) {
+static bool remark_on_unwell_region(const struct subject *subject, struct concern *calm) {
     const struct state *state = subject->facts->state;
     const char *name = subject->s->name;
     const char *verdict = json_member_text(subject->row, "verdict");
@@ -100,8 +100,9 @@ static bool region_is_unwell(const struct subject *subject, struct concern *calm
     return true;
 }
 
-/* Mode `observe` is a person's choice, and no fault. */
-static bool would_stay(const struct subject *subject, struct concern *calm) {
+/* Applies if something would keep the service from failing over automatically. The mode `observe`
+ * doesn't count, because a person has chosen that mode on purpose. */
+static bool remark_on_obstacle(const struct subject *subject, struct concern *calm) {
     const char *obstacle = json_member_text(json_object_get(subject->row, "next"), "obstacle");
     if (!service_is_managed(subject->s) || obstacle[0] == '\0' || text_equal(obstacle, "observe")) {
         return false;
@@ -112,10 +113,12 @@ static bool would_stay(const struct subject *subject, struct concern *calm) {
     return true;
 }
 
-/* Tries each remark on all services, the most important remark first. */
+/* Writes the most important remark that applies to any service into calm->sentence. Returns false
+ * if no remark applies. */
 static bool find_remark(const struct facts *facts, const json_t *rows, struct concern *calm) {
-    static remark *const remarks[] = {operation_is_open, step_was_given_up, node_is_silent,
-                                      region_is_unwell, would_stay};
+    static remark *const remarks[] = {remark_on_open_operation, remark_on_debt,
+                                      remark_on_silent_nodes, remark_on_unwell_region,
+                                      remark_on_obstacle};
     const struct state *state = facts->state;
     for (size_t i = 0; i < ARRAY_LENGTH(remarks); i++) {
         for (uint32_t service = 0; service < state->spec.service_count; service++) {
@@ -152,7 +155,8 @@ bool document_say_calm(const struct facts *facts, const json_t *rows, struct con
                     " services, and would not move the others.",
                     managed, total);
     } else if (!facts->leads) {
-        /* A follower may lag behind the log without knowing it, and reads no target. */
+        /* A follower can't say that all is well: its log may be behind without its knowing, and
+         * only the leader reads the targets. */
         concern_say(calm->sentence,
                     "%s knows of no problem, but it isn't the leader, which knows more.",
                     facts->node);

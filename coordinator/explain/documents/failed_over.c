@@ -1,8 +1,9 @@
-/* The sentences about failovers that have ended, with which `status` begins. A failover is often
- * over before the paged person has a terminal, and that person must first learn what has happened.
- * See sections.h. */
+/* Writes the sentences about finished failovers, with which the summary of `status` begins. A
+ * failover is often over before the person who was paged reaches a terminal, so `status` must first
+ * tell that person what has happened. See sections.h. */
 #include "sections.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
 #include "base/text.h"
@@ -10,19 +11,21 @@
 #include "explain/outage.h"
 #include "explain/words.h"
 
-/* A failover is told for this long, and beyond that while the region that it left is down. */
+/* `status` mentions a failover for this long after its end. Later it mentions the failover only
+ * while the region that the service left looks down. */
 #define FAILOVER_TOLD_MS (UINT64_C(12) * 3600 * 1000)
+/* A sentence names at most this many services, and then says "and 5 more". */
 #define NAMED_MAX 3
 
 struct failover {
-    const struct move *move; /* NULL if there is none to tell */
+    const struct move *move; /* NULL if the service has no failover to mention */
     uint64_t ended_wall_ms;
     uint32_t from;
     bool is_down; /* the region that the failover left looks down */
 };
 
-/* Returns the service's last move that has ended, or NULL. Operations that move nothing, such as a
- * repair, are passed over, and so are moves that never began. */
+/* Returns the service's newest finished move from the history, or NULL. Skips operations that don't
+ * move the service, such as repairs, and moves that never began. */
 static const struct move *find_last_move(const struct state *state, const char *service) {
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
@@ -34,6 +37,9 @@ static const struct move *find_last_move(const struct state *state, const char *
     return NULL;
 }
 
+/* Returns the failover that `status` should mention for the service; its member `move` is NULL if
+ * there is none. The service's last move must be a failover that led to the region which is active
+ * now. A move that only undid the move before it isn't mentioned. */
 static struct failover find_failover(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -54,6 +60,8 @@ static struct failover find_failover(const struct facts *facts, uint32_t service
     return found;
 }
 
+/* Returns whether failover `a` should be mentioned before `b`. Failovers out of a region that is
+ * still down come first. Otherwise the newer failover comes first. */
 static bool matters_more(const struct failover *a, const struct failover *b) {
     if (a->move == NULL || b->move == NULL) {
         return a->move != NULL;
@@ -61,8 +69,8 @@ static bool matters_more(const struct failover *a, const struct failover *b) {
     return a->is_down != b->is_down ? a->is_down : a->ended_wall_ms > b->ended_wall_ms;
 }
 
-/* Appends the sentence about the failovers from the region that `first` left, and removes those
- * from `all`. */
+/* Appends one sentence about all failovers that left the same region as `first`. Clears their
+ * entries in `all`, so that no later sentence repeats them. */
 static void say_from_region(const struct facts *facts, struct failover first,
                             struct failover all[SERVICE_MAX], char text[OPENING_SIZE]) {
     const struct state *state = facts->state;
@@ -79,6 +87,7 @@ static void say_from_region(const struct facts *facts, struct failover first,
         }
         all[s].move = NULL;
     }
+    assert(count > 0);
     if (count > NAMED_MAX) {
         (void)text_append(text, OPENING_SIZE, " and %" PRIu32 " more", count - NAMED_MAX);
     }

@@ -1,7 +1,9 @@
-/* The verdict on a service's whereabouts, the progress of adoptions, and the concern about services
- * that a recovery has left to be adopted (see explain/adoption.h). */
+/* Decides in which region a service should be adopted, and reports the progress of adoptions. Also
+ * detects the concern about services that must be adopted again after a recovery of the group. See
+ * explain/adoption.h. */
 #include "explain/adoption.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
 #include "base/text.h"
@@ -10,9 +12,11 @@
 #include "explain/operation.h"
 #include "explain/words.h"
 
+/* One clue for each zone, plus those from the replica set, the name servers and the latch. */
 #define CLUE_MAX (ZONE_MAX + 3)
 
-/* A service's clues, the one that matters most for its data first. */
+/* The clues about the region that serves a service. The array `at` is sorted by importance. The
+ * replica set comes first, because it shows where the service's data is written. */
 struct clues {
     const struct state *state;
     uint32_t service;
@@ -31,6 +35,7 @@ static uint32_t region_bit(uint32_t region) {
 
 static void add_clue(struct clues *clues, const struct clue *clue, const char *name,
                      const char *zone) {
+    assert(clues->count < CLUE_MAX);
     struct named_clue *added = &clues->at[clues->count++];
     added->clue = clue;
     (void)TEXT_APPEND(added->name, "%s%s%.64s", name, zone[0] == '\0' ? "" : " in ", zone);
@@ -60,6 +65,8 @@ static void list_clues(struct clues *clues) {
     }
 }
 
+/* Appends a clue's name and the regions that fit it, such as "records: us-west-2". Regions in which
+ * the service may not run are listed only if no other region fits. */
 static void say_clue(const struct clues *clues, const struct named_clue *named,
                      char text[CONCERN_TEXT_SIZE]) {
     const struct clue *clue = named->clue;
@@ -79,8 +86,9 @@ static void say_clue(const struct clues *clues, const struct named_clue *named,
     }
 }
 
-/* Returns the region that fits the most important clues. Among several, the region that the group
- * remembers is preferred, and then home. */
+/* Returns the region that best fits the clues. Each clue, in order of importance, narrows the
+ * choice, but a clue that would leave no region is ignored. If several regions remain, prefers
+ * `remembered`, the active region before the recovery, and then the service's home. */
 static uint32_t choose_region(const struct clues *clues, uint32_t remembered) {
     uint32_t home = clues->state->spec.services[clues->service].home;
     uint32_t regions = clues->allowed;
@@ -93,7 +101,10 @@ static uint32_t choose_region(const struct clues *clues, uint32_t remembered) {
                                                    : (uint32_t)__builtin_ctz(regions);
 }
 
-static bool finds_stranger(const struct clues *clues, struct adoption_verdict *verdict) {
+/* Looks in the clues for fences that another incarnation of the group has written: a newer
+ * incarnation, or one from a separate recovery. If there is such a fence, sets the verdict's `kind`
+ * and `why`, and returns true. */
+static bool judge_foreign_fences(const struct clues *clues, struct adoption_verdict *verdict) {
     const struct state *state = clues->state;
     struct fence newest = {0}, fence;
     const char *text = NULL;
@@ -119,7 +130,10 @@ static bool finds_stranger(const struct clues *clues, struct adoption_verdict *v
     return true;
 }
 
-/* Whether the clues show where the users go, apart from anything that the group remembers. */
+/* Returns whether the clues alone show to which region users are sent, without help from the
+ * group's own state. For each zone, that must follow from its records, from the name servers'
+ * answers, or from its records together with the latch. For a service without zones, the replica
+ * set must tell the region. */
 static bool users_are_found(const struct clues *clues) {
     const struct whereabouts *found = clues->found;
     const struct spec_service *spec = &clues->state->spec.services[clues->service];
@@ -132,7 +146,8 @@ static bool users_are_found(const struct clues *clues) {
     return all || (spec->zone_count == 0 && found->set.regions != CLUE_ANY_REGION);
 }
 
-/* Returns the first target that can't be read or fits no region, with a reason; or NULL. */
+/* Returns the first clue that couldn't be read or that fits no region, and whose `words` say why.
+ * Returns NULL if there is no such clue. */
 static const struct named_clue *find_trouble(const struct clues *clues) {
     for (uint32_t i = 0; i < clues->count; i++) {
         const struct clue *clue = clues->at[i].clue;
@@ -143,9 +158,13 @@ static const struct named_clue *find_trouble(const struct clues *clues) {
     return NULL;
 }
 
-/* A move that the group doesn't know may have forced a config. The members that answer may then be
- * the old side, and so may those of a fence from before a forced config that the group knows. */
-static bool doubts_set(const struct clues *clues, char why[CONCERN_TEXT_SIZE]) {
+/* Checks whether the members that answer may be the old side of a split replica set, which lacks
+ * the newest data. If so, writes the reason to `why` and returns true. There are two cases:
+ *
+ * If the set's fence is newer than the recovered state, a move has happened that this group doesn't
+ * know, and that move may have forced a config. If the fence is older than a forced config that the
+ * group does know, the members are certainly the old side. */
+static bool say_doubt_about_set(const struct clues *clues, char why[CONCERN_TEXT_SIZE]) {
     const struct state *state = clues->state;
     const struct service *s = &state->services[clues->service];
     struct fence fence;
@@ -168,18 +187,21 @@ static bool doubts_set(const struct clues *clues, char why[CONCERN_TEXT_SIZE]) {
     return why[0] != '\0';
 }
 
-/* Writes why a person must name the region, or leaves `why` empty. The text leads to a command. */
+/* If Noctua can't choose the region by itself, writes the reason to verdict->why. Otherwise leaves
+ * that text empty. The text is worded so that a suggested command can follow it. */
 static void find_doubt(const struct clues *clues, uint32_t remembered,
                        struct adoption_verdict *verdict) {
     const struct service *s = &clues->state->services[clues->service];
     const struct spec_service *spec = &clues->state->spec.services[clues->service];
     const struct named_clue *trouble = find_trouble(clues);
     bool awaits = service_awaits_adoption(s);
-    /* A replica set or a latch confirms the remembered region if it rules all others out. */
+    /* Even if no clue shows where users go, the remembered region is accepted if other clues, such
+     * as the replica set or the latch, rule out all other regions. */
     bool is_confirmed =
         verdict->fitting != clues->allowed && verdict->fitting == region_bit(remembered);
-    /* No target can ever tell where a service without targets runs. Only a backup is so old that
-     * its word isn't enough. */
+    /* A service without targets can never have clues, so the group's own state is trusted instead.
+     * The exceptions are a service that was half-moved, and a state that was restored from a
+     * backup, which may be too old. */
     bool needs_no_clue = clues->count == 0 && !s->before.was_half_moved &&
                          !(awaits && clues->state->recovery.from_backup);
     if (verdict->fitting == 0) {
@@ -187,7 +209,7 @@ static void find_doubt(const struct clues *clues, uint32_t remembered,
     } else if (!users_are_found(clues) && !is_confirmed && !needs_no_clue) {
         concern_say(verdict->why, "nothing shows where its users go");
     } else {
-        if (!doubts_set(clues, verdict->why) && spec->before_switch[0] != '\0' &&
+        if (!say_doubt_about_set(clues, verdict->why) && spec->before_switch[0] != '\0' &&
             s->before.other[0] != '\0') {
             concern_say(verdict->why,
                         "`before_switch` may have left stores writable in both %s and %s. Make one "
@@ -219,7 +241,7 @@ void adoption_judge(const struct state *state, uint32_t service, const struct wh
         ret->fitting &= clues.at[i].clue->regions;
         say_clue(&clues, &clues.at[i], ret->found);
     }
-    if (!finds_stranger(&clues, ret)) {
+    if (!judge_foreign_fences(&clues, ret)) {
         find_doubt(&clues, remembered, ret);
         ret->kind = ret->why[0] == '\0' ? ADOPTION_CLEAR : ADOPTION_UNCLEAR;
     }
@@ -232,8 +254,9 @@ void adoption_judge(const struct state *state, uint32_t service, const struct wh
 
 /* --- progress --- */
 
-/* Says what the first step that has failed, or else the first open step, has run into. Returns
- * whether a step has failed. */
+/* Writes to `text` what holds up the adoption. If a step has failed, describes the first such step
+ * and returns true. Otherwise describes the first step that still waits, if any, and returns
+ * false. */
 static bool say_obstacle(const struct facts *facts, uint32_t service,
                          char text[CONCERN_TEXT_SIZE]) {
     const struct execution *execution = &facts->state->services[service].execution;

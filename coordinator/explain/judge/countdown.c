@@ -1,4 +1,5 @@
-/* The countdown of an outage, from its confirm window (see countdown.h). */
+/* Computes the time until Noctua acts on an outage, from the age of the service's confirm window,
+ * and puts that time into words. See explain/countdown.h. */
 #include "explain/countdown.h"
 
 #include "core/pace.h"

@@ -49,6 +49,7 @@ struct target_facts facts_read_target(const struct facts *facts, uint32_t servic
 }
 
 bool facts_node_is_seen(const struct facts *facts, uint32_t node) {
+    assert(node < NODE_MAX);
     if (text_equal(facts->state->nodes[node].name, facts->node)) {
         return true;
     }
@@ -60,6 +61,8 @@ bool facts_node_is_present(const struct facts *facts, uint32_t node) {
            (facts->links[node].up && facts_node_is_seen(facts, node));
 }
 
+/* Counts the voting nodes, except the node with the index `without`. The result's `seen` is the
+ * number of voters for which `counts` returns true. */
 static struct quorum count_voters(const struct facts *facts, uint32_t without,
                                   bool (*counts)(const struct facts *, uint32_t)) {
     struct quorum quorum = {0};
@@ -77,7 +80,8 @@ struct quorum facts_quorum(const struct facts *facts, uint32_t without) {
     return count_voters(facts, without, facts_node_is_present);
 }
 
-/* A leader whose links are only reconnecting still has its quorum, so recent reports count here. */
+/* This function uses facts_node_is_seen, which on the leader accepts a recent report even if the
+ * link is down. A leader whose links are only reconnecting still has its quorum. */
 bool facts_is_cut_off(const struct facts *facts) {
     struct quorum quorum = count_voters(facts, NONE_INDEX, facts_node_is_seen);
     return quorum.seen < quorum.need || facts_age_ms(facts) > QUORUM_RECENT_MS;

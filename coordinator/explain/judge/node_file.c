@@ -1,5 +1,8 @@
-/* Compares what the nodes report of their files with the group's state (explain/node_file.h). */
+/* Compares the settings in each node's noctuad.yaml, as the node reports them, with the group's
+ * state. See explain/node_file.h. */
 #include "explain/node_file.h"
+
+#include <assert.h>
 
 #include "base/guess.h"
 #include "base/text.h"
@@ -23,7 +26,9 @@ uint32_t node_file_find_unheard(const struct facts *facts) {
     return NONE_INDEX;
 }
 
-/* Ends the cure with the command that accepts the regions, unless it would be refused now. */
+/* Finishes the advice in ret->cure, and suggests the command that makes the group accept the
+ * regions in the nodes' files. If that command would be refused now, says instead what must happen
+ * first. */
 static void advise_accepting(const struct facts *facts, struct node_file_trouble *ret) {
     if (!state_has(facts->state, FEATURE_REGION_CORRECTION)) {
         (void)TEXT_APPEND(ret->cure, "upgrade all nodes first");
@@ -64,6 +69,7 @@ static bool judge_members(const struct facts *facts, uint32_t node, struct node_
     return true;
 }
 
+/* Returns whether the key `peers` in the file of `node` is known to lack the node `other`. */
 static bool lacks_peer(const struct facts *facts, uint32_t node, uint32_t other) {
     if (text_equal(facts->state->nodes[node].name, facts->node)) {
         return (facts->missing_peers >> other & 1) != 0;
@@ -94,6 +100,7 @@ static bool judge_peers(const struct facts *facts, uint32_t node, struct node_fi
     return true;
 }
 
+/* Counts the nodes in the region whose index is less than `before`. */
 static uint32_t count_nodes_in(const struct state *state, const char *region, uint32_t before) {
     uint32_t count = 0;
     for (uint32_t n = 0; n < before; n++) {
@@ -116,9 +123,11 @@ static const char *find_vacant_region(const struct state *state, const char *lik
     return near != NULL ? near : names[0];
 }
 
-/* A region that was wrong at the first start is the same in the file and in the group. Two things
- * give it away, unless every region of the spec has a node: the spec doesn't know it, or enough
- * nodes are in too few regions. */
+/* Looks for a mistake in `region` that was already in the file at the node's first start. The group
+ * has copied such a mistake, so comparing the file with the group's state doesn't find it. There
+ * are two signs: the spec doesn't list the node's region, or the group has enough nodes for an
+ * automatic failover but they are in too few regions. Neither sign counts if every region of the
+ * spec has a node. Returns true, and fills *ret, if it finds a sign. */
 static bool doubt_region(const struct facts *facts, uint32_t node, struct node_file_trouble *ret) {
     const struct state *state = facts->state;
     const char *region = state->nodes[node].region;
@@ -126,7 +135,7 @@ static bool doubt_region(const struct facts *facts, uint32_t node, struct node_f
     uint32_t region_count = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (state->nodes[n].region[0] == '\0' || node_file_other_region(facts, n) != NULL) {
-            return false; /* the regions are about to change */
+            return false; /* the nodes' regions aren't final yet, so don't judge them */
         }
         region_count += count_nodes_in(state, state->nodes[n].region, n) == 0;
     }
@@ -157,8 +166,10 @@ static bool doubt_region(const struct facts *facts, uint32_t node, struct node_f
 }
 
 bool node_file_judge(const struct facts *facts, uint32_t node, struct node_file_trouble *ret) {
+    assert(node < facts->state->node_count);
     ret->what[0] = ret->cure[0] = ret->command[0] = '\0';
-    /* A node that is still replaying its log knows only what the group once was. */
+    /* While this node is still replaying its log, its state is out of date, and a comparison would
+     * report false problems. */
     return (facts->was_caught_up || facts->is_from_disk) &&
            (judge_members(facts, node, ret) || judge_peers(facts, node, ret) ||
             judge_region(facts, node, ret) || doubt_region(facts, node, ret));

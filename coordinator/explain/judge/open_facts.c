@@ -1,8 +1,9 @@
-/* Makes the facts for the HTTP port (explain/open_facts.h). Each function here builds its result
- * member by member. Never copy a whole struct that has text, or the next text that is added to it
- * would reach the port. */
+/* Makes the filtered facts for the HTTP port (explain/open_facts.h). Each function here builds its
+ * result member by member. Never copy a whole struct that contains text: if somebody later added a
+ * text member to that struct, the new text would reach the port unfiltered. */
 #include "explain/open_facts.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -45,7 +46,8 @@ const char *open_facts_detail(const struct facts *facts, uint32_t service, const
 
 const char *open_facts_run_detail(const struct facts *facts, const struct run *run,
                                   const struct run_step *step, char room[REASON_SIZE]) {
-    /* Such a step asks no other system, and its detail names the person who has answered. */
+    /* The detail of an approval step needs no filtering. That step contacts no other system, and
+     * its detail names the person who has answered. */
     bool is_own = step->what.kind == RUN_APPROVE;
     return facts->for_http && !is_own
                ? own_words_of_run(facts->state, run->number, step->detail, room)
@@ -54,18 +56,23 @@ const char *open_facts_run_detail(const struct facts *facts, const struct run *r
 
 /* --- the leader's readings --- */
 
+/* The find_ functions below replace the callbacks of `struct facts`, and get the struct open_facts
+ * as their context. Each calls the original callback, and filters the texts in the result. */
 static struct open_facts *open_of(const void *context) {
     return (struct open_facts *)context;
 }
 
-/* Returns a copy of the text that lasts as long as the facts. */
+/* Returns a copy of the text that is valid until open_facts_finish, or WITHHELD if there is no
+ * memory for the copy. */
 static const char *keep(struct open_facts *open, const char *text) {
     size_t size = strlen(text) + 1;
     char *copy = arena_alloc(&open->texts, size);
     return copy == NULL ? WITHHELD : memcpy(copy, text, size);
 }
 
-/* Reduces a message, which may be NULL. `advice` is the row of the command that shows all of it. */
+/* Returns the part of `message` that the HTTP port may show (see own_words), or NULL if `message`
+ * is NULL. `advice` is a row of base/advice.def: the command to which the result refers for the
+ * full message. */
 static const char *reduce(struct open_facts *open, uint32_t service, const char *advice,
                           const char *message) {
     const struct state *state = open->full->state;
@@ -142,8 +149,11 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
         .checks_error = reduce(open, service, advice_ready, found.checks_error)};
 }
 
+/* Returns a filtered copy of `found`. The copy is made once for each service, and later calls
+ * return the same copy. Returns NULL if there is nothing to copy, or no memory. */
 static const struct set_checks *reduce_checks(struct open_facts *open, uint32_t service,
                                               const struct set_checks *found) {
+    assert(service < SERVICE_MAX);
     if (found == NULL || open->checks[service] != NULL) {
         return open->checks[service];
     }
@@ -211,8 +221,9 @@ static struct check_doubt find_check_doubt(const void *context, uint32_t service
 
 /* --- the copy --- */
 
-/* `names`, `alarm_doubts` and `troubles` are left out. They only lead to warnings of `noctuactl
- * ready`, which the port doesn't show. */
+/* Gives the copy a filtering callback for each callback that the full facts have. The members
+ * `names`, `alarm_doubts` and `troubles` stay NULL, because they are only used for warnings of
+ * `noctuactl ready`, which the HTTP port doesn't show. */
 static void copy_readings(struct open_facts *open) {
     const struct facts *full = open->full;
     struct facts *facts = &open->facts;

@@ -24,6 +24,7 @@ const char *operation_noun(enum execution_kind kind) {
 
 bool operation_say_trouble(const struct facts *facts, uint32_t service, uint32_t step,
                            char text[CONCERN_TEXT_SIZE]) {
+    assert(step < ARRAY_LENGTH(facts->state->services[service].execution.steps));
     const char *name = facts->state->services[service].name;
     const char *trouble =
         facts->trouble == NULL ? "" : facts->trouble(facts->readings_context, name, step);
@@ -69,7 +70,8 @@ void operation_advise_adoption(const struct facts *facts, uint32_t service, uint
     struct move_preview move;
     char skips[CONCERN_TEXT_SIZE];
     if (service_awaits_adoption(s) && !execution_is_open(&s->execution)) {
-        /* The leader finds the region, and no veto holds this adoption. */
+        /* After a recovery, the command needs neither a region nor --skip: the leader finds the
+         * region itself, and a veto doesn't block this kind of adoption. */
         (void)text_copy(command, CONCERN_TEXT_SIZE, ADVICE(adopt, s->name));
         return;
     }

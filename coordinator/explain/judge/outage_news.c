@@ -1,7 +1,8 @@
-/* Compares the leader's readings with what the ledger holds of an open outage, and makes the entry
- * OUTAGE from the difference (see explain/outage_news.h). */
+/* Compares the leader's readings with what the state has recorded about an open outage, and puts
+ * whatever is new into a log entry OUTAGE. See explain/outage_news.h. */
 #include "explain/outage_news.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -9,17 +10,21 @@
 #include "explain/group.h"
 #include "explain/words.h"
 
-/* A good answer counts if it was asked for at most this long before the leader learnt that the
- * active region passes its checks. */
+/* An old answer doesn't prove that an outage has ended. A good answer counts only if its request
+ * was sent after the leader learnt that the active region passes its checks, or at most this long
+ * before. */
 #define ANSWER_FRESH_MS 1000
-/* A step that goes on within this time has not held the move. */
+/* A step that has waited for less than this time isn't reported as having delayed the move. */
 #define HELD_AFTER_MS 2000
-/* Copies always need time to start. A wait for them counts this many times less than an error. */
+/* Copies always need time to start, so a wait for them says less than another step's error. The
+ * time of that wait is divided by this number before the steps' delays are compared. */
 #define COPIES_COUNT_LESS 10
-/* The reason why users aren't served may change with every answer. This limits the entries. */
+/* The least time between two notes about why users aren't served. The reason may change with every
+ * answer, and each note costs a log entry. */
 #define NOTE_AGAIN_MS 10000
 
-/* Copies a text from outside, which must be valid UTF-8 in a log entry. */
+/* Copies a text that may come from another system, and replaces invalid bytes, because text in a
+ * log entry must be valid UTF-8. */
 static void copy_words(char to[REASON_SIZE], const char *words) {
     to[0] = '\0';
     (void)text_append(to, REASON_SIZE, "%s", words);
@@ -28,7 +33,8 @@ static void copy_words(char to[REASON_SIZE], const char *words) {
 
 /* --- the check that failed --- */
 
-/* Notes the check that the most nodes blame. One node's result may only show its own network. */
+/* Stores in *ret the failing check, with its result, that the most nodes report for the outage's
+ * region. A single node's result might only reflect a problem of that node's network. */
 static void note_check(const struct facts *facts, uint32_t service, struct outage_notes *ret) {
     const struct state *state = facts->state;
     uint32_t region = spec_find_region(&state->spec, state->services[service].outage.region);
@@ -57,7 +63,8 @@ static void note_check(const struct facts *facts, uint32_t service, struct outag
 
 /* --- the error that held the move --- */
 
-/* Returns true if users wait for the step. */
+/* Returns whether this step may be keeping users from being served, so that its error could be
+ * noted as the cause of a delay. */
 static bool may_hold_move(const struct service *s, const struct step *step) {
     if (step->phase == STEP_DONE || !step_kinds[step->kind].may_delay) {
         return false;
@@ -72,7 +79,8 @@ static bool may_hold_move(const struct service *s, const struct step *step) {
 static const char *find_error(const struct facts *facts, const struct service *s, uint32_t i) {
     const struct execution *execution = &s->execution;
     const struct step *step = &execution->steps[i];
-    /* The detail of other failed steps only says that the move was given up. */
+    /* Use the step's `detail` only if the step itself has failed. If a step was merely ended along
+     * with its move, the detail only says that the move was given up. */
     bool has_failed = (step->cause != STEP_CAUSE_UNRECORDED || step->phase == STEP_UNKNOWN) &&
                       !execution->cancelled && !execution->gave_way;
     return has_failed               ? step->detail
@@ -80,11 +88,14 @@ static const char *find_error(const struct facts *facts, const struct service *s
                                     : facts->trouble(facts->readings_context, s->name, i);
 }
 
-/* Returns for how long step `i` has held the move, or 0 if that isn't worth a note. A step at which
- * the move has stopped goes on holding it. */
+/* Returns for how long step `i` has delayed the move, counted from the end of the steps that it
+ * depends on. If the move has stopped, the time keeps running even though the step has ended. A
+ * delay below HELD_AFTER_MS counts as 0 for an open step, and as HELD_AFTER_MS for a step that has
+ * ended, so that a quick failure is noted too. */
 static uint64_t find_held_ms(const struct facts *facts, const struct execution *execution,
                              uint32_t i) {
     const struct step *step = &execution->steps[i];
+    assert(i < execution->step_count);
     uint64_t from_ms = execution->start_wall_ms;
     for (uint32_t need = 0; need < i; need++) {
         uint64_t ended_ms = execution->steps[need].ended_wall_ms;
@@ -97,8 +108,9 @@ static uint64_t find_held_ms(const struct facts *facts, const struct execution *
     return held_ms >= HELD_AFTER_MS ? held_ms : has_ended ? HELD_AFTER_MS : 0;
 }
 
-/* Notes the step that has held the service's last operation for the longest time. To replace the
- * committed note, it must have waited a quarter longer, so a long wait causes few entries. */
+/* Stores in *ret the step, with its error, that has delayed the service's last operation the
+ * longest. The delay must be over 25% longer than the delay that is already recorded. Otherwise a
+ * long wait would cause a new log entry at every call. */
 static void note_hold(const struct facts *facts, const struct service *s,
                       struct outage_notes *ret) {
     const struct execution *execution = &s->execution;
@@ -121,16 +133,19 @@ static void note_hold(const struct facts *facts, const struct service *s,
 
 /* --- whether users are served --- */
 
-/* What one kind of evidence says. */
+/* What one source of evidence says about whether users are served. The sources are the request for
+ * `public_url`, the name servers, and the zones' records. */
 struct sight {
     enum {
-        SIGHT_NONE,     /* this evidence isn't to be had, so the next best kind decides */
-        SIGHT_PENDING,  /* it may still come */
-        SIGHT_UNSERVED, /* `words` say why */
+        SIGHT_NONE,     /* this source has no answer, so use the next best source */
+        SIGHT_PENDING,  /* this source may still give an answer, so wait */
+        SIGHT_UNSERVED, /* users aren't served, and `words` says why */
         SIGHT_SERVED
     } result;
     enum outage_proof proof;
-    uint64_t seen_ms; /* CLOCK_BOOTTIME; 0 if only the records speak for an end */
+    /* When the evidence was obtained, on CLOCK_BOOTTIME. It is 0 if the result SIGHT_SERVED rests
+     * only on the records. */
+    uint64_t seen_ms;
     char words[REASON_SIZE];
 };
 
@@ -140,11 +155,15 @@ static struct sight see_unserved(const char *words, uint64_t seen_ms) {
     return sight;
 }
 
+/* The result for a source that has no usable answer yet: SIGHT_PENDING at first, and SIGHT_NONE
+ * once the leader has waited for OUTAGE_PROOF_WITHIN_MS. */
 static struct sight see_nothing_yet(const struct facts *facts, const struct outage_memory *memory) {
     bool is_late = facts->now_ms - memory->answered_ms >= OUTAGE_PROOF_WITHIN_MS;
     return (struct sight){.result = is_late ? SIGHT_NONE : SIGHT_PENDING};
 }
 
+/* The result for a good answer from the time `seen_ms`. An answer that is too old (see
+ * ANSWER_FRESH_MS) is treated like no answer. */
 static struct sight see_served(const struct facts *facts, const struct outage_memory *memory,
                                enum outage_proof proof, uint64_t seen_ms) {
     return seen_ms + ANSWER_FRESH_MS >= memory->since_ms
@@ -155,8 +174,9 @@ static struct sight see_served(const struct facts *facts, const struct outage_me
 static struct sight look_at_request(const struct facts *facts, const struct outage_record *outage,
                                     const struct served_facts *served,
                                     const struct outage_memory *memory) {
-    /* A region that fails only in part answers many requests, also before users have left it. So a
-     * success counts only after the steps or the name servers have shown that they have left. */
+    /* If the old region fails only some requests, a successful request may have been answered by
+     * that region. So a success counts only after the move's steps or the name servers have shown
+     * that users are sent to the new region. */
     bool may_be_old_region = outage->of_errors && outage->awaits_traffic;
     switch (served->result) {
     case SERVED_YES:
@@ -171,7 +191,8 @@ static struct sight look_at_request(const struct facts *facts, const struct outa
     case SERVED_NOT_YET:
         return see_nothing_yet(facts, memory);
     case SERVED_UNKNOWN:
-        /* A request from before the recovery or the right answers had no fair chance. */
+        /* If the request was sent before the region passed its checks, or before the name servers
+         * gave correct answers, it couldn't be expected to succeed. Wait for the next request. */
         return served->asked_ms < memory->since_ms || served->asked_ms < memory->right_ms
                    ? see_nothing_yet(facts, memory)
                    : (struct sight){.result = SIGHT_NONE};
@@ -196,8 +217,10 @@ static struct sight look_at_name_servers(const struct facts *facts, uint32_t ser
     }
 }
 
-/* Weighs the request and the name servers' answer. If the service has a `public_url`, right answers
- * prove nothing, but they say since when users can have been served. */
+/* Judges whether users are served from the two sources that show what users get: the request for
+ * `public_url`, and the name servers. If the service has a `public_url`, correct answers of the
+ * name servers don't verify the outage's end. They only give the earliest time at which users can
+ * have been served. Updates memory->right_ms. */
 static struct sight look_as_user(const struct facts *facts, uint32_t service,
                                  struct outage_memory *memory) {
     struct sight names = look_at_name_servers(facts, service, memory);
@@ -223,9 +246,11 @@ static struct sight look_as_user(const struct facts *facts, uint32_t service,
     return names_decide ? names : request;
 }
 
-/* The records can't prove that users are served, but they can disprove it. If no step has proved
- * them right, the leader must read them first. If the move itself has failed to change them, they
- * must be exactly as the spec says. */
+/* Judges by the zones' records, the weakest evidence. Records that point to another region prove
+ * that users aren't served. Otherwise the outage may end as "not verified", but two cases give
+ * SIGHT_PENDING. If the move hasn't managed to change the records (`awaits_traffic`), wait until
+ * they are exactly as the spec says. If it is in doubt where they point (`is_doubted`), wait until
+ * the leader has read them. */
 static struct sight look_at_records(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct outage_record *outage = &facts->state->services[service].outage;
@@ -244,10 +269,13 @@ static struct sight look_at_records(const struct facts *facts, uint32_t service)
     return sight;
 }
 
+/* If users are served again, stores the proof and the time in *ret, which ends the outage. If they
+ * aren't served, may store the reason as a note. */
 static void note_users(const struct facts *facts, uint32_t service, struct outage_memory *memory,
                        struct command_outage *ret) {
     const struct service *s = &facts->state->services[service];
     const struct outage_record *outage = &s->outage;
+    assert(outage_awaits_users(outage));
     struct sight sight = look_as_user(facts, service, memory);
     if (sight.result == SIGHT_UNSERVED) {
         memory->answered_ms = facts->now_ms;
@@ -262,8 +290,9 @@ static void note_users(const struct facts *facts, uint32_t service, struct outag
         }
         return;
     }
-    /* It is no news that users aren't served while a move has yet to change the records, nor that
-     * they weren't before it did. */
+    /* Don't note that users aren't served if that is to be expected: either the move still has to
+     * change the records, or the evidence is from before the time at which the outage could have
+     * ended. */
     bool is_expected = (outage->awaits_traffic && execution_is_moving(&s->execution)) ||
                        sight.seen_ms < memory->since_ms;
     bool is_noted = outage->is_doubted && outage->notes.unserved[0] != '\0' &&

@@ -19,7 +19,9 @@ const struct node *facts_unsure_node(const struct facts *facts, const struct run
     return is_over ? NULL : run_silent_node(facts->state, run);
 }
 
-/* Returns why the node that sent the report can't start the program of this command. */
+/* Returns why a node can't start the program that `command` runs. `report` is that node's report.
+ * If the report lists no fault for the program, the program is missing, unless the report's list of
+ * faults is full. */
 static const char *find_cause(const struct report *report, const char *command) {
     char text[URL_SIZE];
     char *words[URL_SIZE / 2];
@@ -36,8 +38,8 @@ static const char *find_cause(const struct report *report, const char *command) 
                : "it is missing, or has a fault like the other programs";
 }
 
-/* Warns of the nodes that may have to run the step's program and can't start it. Nodes with the
- * same cause share a warning. */
+/* Appends warnings about the nodes that could be chosen to run the step's program, but can't start
+ * that program. Nodes with the same cause share one warning. */
 static void append_lacking_nodes(const struct facts *facts, const struct run *run, uint32_t step,
                                  json_t *warnings) {
     const struct state *state = facts->state;

@@ -1,6 +1,8 @@
-/* Tells how long it takes until a service's last user is served. See explain/promises.h. */
+/* Estimates the time until all users of a service are served by the new region. Such an estimate is
+ * called a promise. See explain/promises.h. */
 #include "explain/promises.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
 #include "base/text.h"
@@ -28,8 +30,9 @@
 
 static const struct {
     const char *word; /* in JSON output */
-    /* Completes "plus the time for ...". It is NULL for a part whose time is only unknown when a
-     * move is stuck in it. Such a move has no promise. */
+    /* The words that follow "plus the time for" if this part's time is unknown. They are NULL for a
+     * part whose time is unknown only when a move is stuck in that part. promise_of_move gives no
+     * estimate for such a move. */
     const char *on_top;
 } parts[PART_COUNT] = {
     [PART_DETECTION] = {"detection", NULL},
@@ -51,7 +54,9 @@ static uint64_t larger(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-/* Returns what is left of a part that has taken `spent_ms` so far. */
+/* Returns the remaining time of a part that should take `expected_ms`, and has taken `spent_ms` so
+ * far. The result is at least 1, because the part hasn't ended. It is PROMISE_UNKNOWN if the
+ * expected time is unknown, or has been exceeded by more than GRACE_MS. */
 static uint64_t left_ms(uint64_t expected_ms, uint64_t spent_ms) {
     if (expected_ms == PROMISE_UNKNOWN || spent_ms > expected_ms + GRACE_MS) {
         return PROMISE_UNKNOWN;
@@ -61,7 +66,8 @@ static uint64_t left_ms(uint64_t expected_ms, uint64_t spent_ms) {
 
 /* --- the start of copies --- */
 
-/* Whether the leader has read that the region runs as many ready copies as the move waits for. */
+/* Returns whether, in the leader's last readings, region `to` already has as many ready copies as a
+ * move of this kind would wait for. */
 static bool has_copies(const struct facts *facts, uint32_t service, uint32_t to,
                        enum execution_kind kind) {
     const struct spec_service *spec = &facts->state->spec.services[service];
@@ -77,20 +83,25 @@ static bool has_copies(const struct facts *facts, uint32_t service, uint32_t to,
     return !capacity_is_cold(facts->state, service, to);
 }
 
-/* What the events in the history show of a service's copies. */
+/* What the events in the state show about the time that a service's copies need to start. */
 struct starts {
-    uint64_t longest_ms;    /* that they needed to start; 0 if no move has waited for that */
-    uint64_t asked_wall_ms; /* when the last move, or the early raise before it, asked for them */
+    /* The longest time that the copies have needed to start; 0 if no move has had to wait for
+     * them. */
+    uint64_t longest_ms;
+    /* When copies were last requested: by a move, or already by scaling up the standby during the
+     * suspicion before that move. */
+    uint64_t asked_wall_ms;
 };
 
 static struct starts measure_starts(const struct state *state, uint32_t service) {
     struct starts starts = {0};
     uint64_t decided_wall_ms = 0;
-    const struct event *raise = NULL; /* of the open suspicion */
+    const struct event *raise = NULL; /* the early scale-up during the current suspicion, if any */
     bool have_started = false;
     uint64_t first = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX + 1 : 1;
     for (uint64_t n = first; n <= state->event_count; n++) {
         const struct event *event = past_find_event(state, n);
+        assert(event != NULL);
         if (!text_equal(event->service, state->services[service].name)) {
             continue;
         }
@@ -106,8 +117,9 @@ static struct starts measure_starts(const struct state *state, uint32_t service)
         } else if (event->kind == EVENT_SUSPECT || event->kind == EVENT_SWITCHED) {
             raise = NULL;
         } else if (event->kind == EVENT_STEP_DONE && decided_wall_ms != 0) {
-            /* The step `capacity` may end after the steps `scale`, because it also waits for a cold
-             * standby's checks. By itself it shows nothing: it also ends if no copies come. */
+            /* The step `capacity` may end later than the steps `scale`, because it also waits until
+             * a cold standby passes its checks. But it counts only if a step `scale` has shown that
+             * copies started, because `capacity` also ends when it gives up waiting for them. */
             bool scales = text_starts_with(event->subject, "scale-");
             have_started = have_started ||
                            (scales && event->wall_ms >= decided_wall_ms + COPIES_WERE_RUNNING_MS);
@@ -132,7 +144,8 @@ static uint64_t copies_ms(const struct facts *facts, uint32_t service, uint32_t 
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         limit_ms = larger(limit_ms, spec->capacity[c].ready_within_ms);
     }
-    /* After `ready_within`, a move goes on without its copies. But then its users aren't served. */
+    /* Estimate from earlier moves. A time above `ready_within` gives no estimate: after that limit
+     * the move continues without its copies, but users aren't served yet. */
     struct starts starts = measure_starts(facts->state, service);
     if (starts.longest_ms == 0 || starts.longest_ms > limit_ms) {
         return PROMISE_UNKNOWN;
@@ -146,7 +159,8 @@ static uint64_t copies_ms(const struct facts *facts, uint32_t service, uint32_t 
 
 /* --- before a move --- */
 
-/* Whether a failover must first settle a debt. It never waits for one at the latch. */
+/* Returns whether a failover would first have to settle a debt, which is a request of an earlier
+ * move that may still take effect. A failover never waits for a debt whose target is the latch. */
 static bool waits_for_debts(const struct service *s) {
     bool waits = false;
     for (uint32_t i = 0; i < debts_count(s); i++) {
@@ -155,8 +169,9 @@ static bool waits_for_debts(const struct service *s) {
     return waits;
 }
 
-/* Whether a zone's records have another TTL than the spec's. Resolvers keep the old address for
- * the zone's TTL. */
+/* Returns whether the TTL of a record in one of the zones differs from the TTL in the spec.
+ * Resolvers cache the old address for the actual TTL, so the spec's value then gives no
+ * estimate. */
 static bool has_other_ttl(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     bool has = false;
@@ -178,7 +193,9 @@ static bool loses_server(const struct state *state, uint32_t service) {
     return loses;
 }
 
-/* Returns the times of all parts, for a move that would begin after a failure. */
+/* Returns the estimated time of every part, including the detection of the failure, for a move to
+ * region `to` that hasn't begun. Starts with the times from the spec, and corrects them with the
+ * state and the leader's readings. */
 static struct promise_times times_of_state(const struct facts *facts, uint32_t service, uint32_t to,
                                            enum execution_kind kind) {
     const struct state *state = facts->state;
@@ -198,14 +215,16 @@ static struct promise_times times_of_state(const struct facts *facts, uint32_t s
     return times;
 }
 
-/* Whether an automatic failover takes the lease and the primary only when the copies are ready. It
- * does so if it has nothing to promote, or if the active region may still answer, with errors. */
+/* Returns whether an automatic failover waits for the destination's copies before it cuts over,
+ * that is, before it takes the lease and the primary from the active region. It waits if there is
+ * no member to promote, or if the active region has errors but may still serve some users. */
 static bool cuts_over_after_copies(const struct state *state, uint32_t service) {
     uint32_t active = state->services[service].active;
     return !spec_has_promotion(&state->spec.services[service]) ||
            (errors_are_seen(state, service, active) && !region_is_silent(state, active));
 }
 
+/* Returns whether the service's open move puts its cut-over after the start of the copies. */
 static bool still_waits_for_copies(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     return execution->of_errors ||
@@ -268,7 +287,8 @@ static uint64_t step_spent_ms(const struct facts *facts, uint32_t service,
                               const struct step *step) {
     const struct execution *execution = &facts->state->services[service].execution;
     bool waits_for_copies = still_waits_for_copies(facts->state, service);
-    /* The rule may have held a step of the cut-over back until it started. */
+    /* The leader's rule (core/rule.h) may deliberately delay a step of the cut-over. That delay
+     * isn't the step's own time, so count from when the step started. */
     bool was_ruled = execution->is_ruled && step_kinds[step->kind].move_stage == MOVE_CUTS_OVER;
     uint64_t since_wall_ms =
         larger(execution->start_wall_ms, was_ruled ? step->started_wall_ms : 0);
@@ -303,8 +323,9 @@ static uint64_t accepted_for_ms(const struct facts *facts, const struct service 
     return 0;
 }
 
-/* Returns the time until the change of a step `dns` has reached all name servers. The change needs
- * `expected_ms` for that, once its target has accepted it. */
+/* Returns the remaining time until the change that a step `dns` makes has reached all name servers.
+ * `expected_ms` is how long that takes once the target has accepted the change. Returns
+ * PROMISE_UNKNOWN if the step is overdue or has failed. */
 static uint64_t change_left_ms(const struct facts *facts, uint32_t service, const struct step *step,
                                uint64_t expected_ms) {
     const struct service *s = &facts->state->services[service];
@@ -316,13 +337,14 @@ static uint64_t change_left_ms(const struct facts *facts, uint32_t service, cons
     return is_in_time ? expected_ms : PROMISE_UNKNOWN;
 }
 
-/* Sets the times from PART_SERVER to PART_TTL to what is left of them in the open move. In a
- * zone of Route 53, users follow the records or the latch, whichever changes first. */
+/* Sets the parts PART_SERVER, PART_DNS and PART_TTL in `times` to their remaining times in the open
+ * move. In a Route 53 zone, either the changed records or the latch can send users to the new
+ * region, so the faster of the two counts. */
 static void count_down_dns(const struct facts *facts, uint32_t service,
                            struct promise_times *times) {
     const struct service *s = &facts->state->services[service];
     uint64_t latch_ms = PROMISE_UNKNOWN;
-    uint64_t followed_ms = 0; /* for how long the name servers have followed the latch */
+    uint64_t followed_ms = 0; /* how long ago the latch's change reached the name servers */
     for (uint32_t i = 0; i < s->execution.step_count && service_latch_moves_users(s); i++) {
         const struct step *step = &s->execution.steps[i];
         uint64_t follows_wall_ms = step->ended_wall_ms + LATCH_FOLLOWS_MS;
@@ -378,7 +400,8 @@ bool promise_of_move(const struct facts *facts, uint32_t service, struct promise
     struct promise_times times =
         times_of_steps(facts, service, execution->to, execution->kind, kinds);
     for (unsigned part = 0; part <= PART_SWITCH; part++) {
-        /* The time of the copies has been counted down already, from when they were asked for. */
+        /* copies_ms has already subtracted the time since the copies were requested, so don't
+         * subtract the elapsed time from PART_COPIES again. */
         bool is_counted = part == PART_COPIES && times.ms[part] > 0;
         if (!is_counted && (times.ms[part] > 0 || spent_ms[part] > GRACE_MS)) {
             times.ms[part] = left_ms(times.ms[part], spent_ms[part]);

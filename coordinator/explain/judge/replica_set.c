@@ -61,7 +61,8 @@ static const char *const login_faults[LOGIN_FAULT_COUNT] = {
     [LOGIN_FAULT_WRONG_PASSPHRASE] = "the URI's tlsCertificateKeyFilePassword doesn't open the key",
 };
 
-/* Returns the element of login_faults for the node, or NULL if its login works. */
+/* Returns the text from login_faults that says why the node can't log in to the service's replica
+ * set. Returns NULL if the node reports no problem with its login. */
 static const char *find_login_trouble(const struct facts *facts, uint32_t node, uint32_t service) {
     const struct report *report = facts_current_report(facts, node);
     for (uint32_t i = 0; report != NULL && i < report->mongo[service].member_count; i++) {
@@ -69,7 +70,9 @@ static const char *find_login_trouble(const struct facts *facts, uint32_t node, 
         if (mongo_trouble_is_login(trouble)) {
             uint32_t fault = report->login_faults[service];
             if (fault == LOGIN_FAULT_NONE && text_equal(trouble, "key_encrypted")) {
-                fault = LOGIN_FAULT_NO_PASSPHRASE; /* below feature level 4 */
+                /* Below feature level 4, reports have no login fault, and only the member's
+                 * `trouble` shows this cause. */
+                fault = LOGIN_FAULT_NO_PASSPHRASE;
             }
             return login_faults[fault < LOGIN_FAULT_COUNT ? fault : LOGIN_FAULT_NONE];
         }

@@ -2,6 +2,8 @@
  * served.h), and as a concern. */
 #include "explain/served.h"
 
+#include <assert.h>
+
 #include "explain/concern.h"
 #include "explain/words.h"
 
@@ -26,6 +28,7 @@ json_t *served_document(const struct facts *facts, uint32_t service) {
     if (served.result == SERVED_OFF) {
         return NULL;
     }
+    assert((size_t)served.result < sizeof results / sizeof results[0]);
     json_t *object = json_object();
     document_set(object, "result", document_text(results[served.result].word));
     document_set(object, "text",
@@ -35,8 +38,8 @@ json_t *served_document(const struct facts *facts, uint32_t service) {
     return object;
 }
 
-/* Holds if the request fails although the checks pass, and nothing moves. A region that is down and
- * a move have concerns of their own. */
+/* This concern doesn't apply while the active region is down or the service is moving, because
+ * other concerns report those cases. */
 bool concern_not_served(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct served_facts served = find_facts(facts, service);

@@ -1,14 +1,19 @@
-/* Warns in the output of `noctuactl ready` of CloudWatch alarms whose state may not mean what their
- * check takes it to mean. The facts come from the leader's own readings (config/sources.h). */
+/* Adds warnings about CloudWatch checks to the output of `noctuactl ready`. Such a check takes the
+ * state ALARM to mean that the region has failed. Some settings of an alarm make that conclusion
+ * unreliable. The leader finds those settings when it reads the alarm (config/sources.h). */
 #include "rows.h"
 #include "explain/words.h"
+
+#include <assert.h>
 
 #define ROW "check alarm"
 #define LIMIT "a state to rely on"
 
 static const struct {
     const char *words;
-    bool is_only_for_critical; /* the doubt is about moves, which other checks don't cause */
+    /* True if the warning is about the check's effect on moves. Only a critical check has such an
+     * effect, so other checks don't get the warning. */
+    bool is_only_for_critical;
 } wordings[SOURCE_DOUBT_COUNT] = {
     [SOURCE_ACTIONS_DISABLED] = {"the alarm's actions are disabled, but its state can still move "
                                  "the service: enable them, or write `critical: false`",
@@ -38,6 +43,7 @@ static const struct {
 /* Begins the text of a row, such as "check errors of us-east-1, us-west-2: ". */
 static void name_check(const struct ready *ready, const struct spec_check *check, uint32_t regions,
                        struct buffer *line) {
+    assert(regions != 0);
     buffer_append_format(line, "check %s of", check->name);
     for (; regions != 0; regions &= regions - 1) {
         buffer_append_format(
@@ -47,6 +53,8 @@ static void name_check(const struct ready *ready, const struct spec_check *check
     }
 }
 
+/* Warns if the alarm of a critical check can stay in the state ALARM for longer than the confirm
+ * window after the errors have stopped. A short burst of errors could then cause a failover. */
 static void add_long_hold(struct ready *ready, const struct spec_check *check,
                           const struct source_doubts doubts[REGION_MAX]) {
     uint64_t confirm_ms = ready->facts->state->spec.services[ready->service].policy.confirm_ms;
@@ -71,12 +79,14 @@ static void add_long_hold(struct ready *ready, const struct spec_check *check,
     }
 }
 
+/* Adds the warnings about one check's alarm. Regions with the same problem share one row. */
 static void add_alarm(struct ready *ready, const struct spec_check *check, uint32_t check_index) {
     const struct facts *facts = ready->facts;
     struct source_doubts doubts[REGION_MAX] = {0};
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         doubts[r] = facts->alarm_doubts(facts->readings_context, ready->service, r, check_index);
-        /* Where the service has its traffic, ALARM means what it says. */
+        /* The warning that ALARM may only mean "no traffic" applies only to standbys in which the
+         * check runs. The active region (rehearsal->lost) does have traffic. */
         if (r == ready->rehearsal->lost || check->standby == STANDBY_SKIP) {
             doubts[r].kinds &= ~(UINT32_C(1) << SOURCE_IDLE_ALARM);
         }

@@ -4,9 +4,11 @@
 #include "explain/check_doubt.h"
 #include "explain/words.h"
 
+#include <assert.h>
 #include <inttypes.h>
 
-/* What the check passes on, and then why that matters and what to do. */
+/* The two halves of the warning for each kind of doubt. `answer` describes the response that made
+ * the check pass. `advice` says why that response proves too little, and what to do. */
 static const struct {
     const char *answer, *advice;
 } wordings[CHECK_DOUBT_COUNT] = {
@@ -33,9 +35,12 @@ static const struct {
                           "critical http or https check"},
 };
 
-/* Stores the doubts about the region's checks that deserve a warning. All other elements of `ret`
- * have a kind without a wording. Prometheus, CloudWatch and the replica set don't count as checks
- * that would notice, because they may have nothing to say about a dead application. */
+/* Stores in ret[c] the doubt about check `c` in this region, if that doubt deserves a warning. The
+ * other elements keep or get a kind that has no entry in `wordings`.
+ *
+ * A doubt usually needs no warning if another check of the region would notice a dead application.
+ * Checks of Prometheus, CloudWatch or the replica set don't count for that, because they may not
+ * notice. */
 static void find_doubts(const struct ready *ready, uint32_t region,
                         struct check_doubt ret[CHECK_MAX]) {
     const struct facts *facts = ready->facts;
@@ -48,7 +53,7 @@ static void find_doubts(const struct ready *ready, uint32_t region,
         if (spec_check_vouches(check)) {
             ret[c] = facts->check_doubt(facts->readings_context, ready->service, region, c);
             /* A check with `standby: skip` isn't probed in a standby now, but will be after a move.
-             * It is as good there as it is in the active region. */
+             * Assume that it will be as reliable there as it is in the active region. */
             if (check->standby == STANDBY_SKIP && region != ready->rehearsal->lost) {
                 struct check_doubt active = facts->check_doubt(
                     facts->readings_context, ready->service, ready->rehearsal->lost, c);
@@ -61,9 +66,13 @@ static void find_doubts(const struct ready *ready, uint32_t region,
         }
     }
     for (uint32_t c = 0; c < service->check_count; c++) {
-        /* A TCP check beside an HTTP check is often one of a database or of the same proxy. */
+        /* A reliable HTTP check makes up for any doubtful check. A reliable TCP check only makes up
+         * for another TCP check: next to an HTTP check, it often tests just a database or the same
+         * proxy. */
         bool is_noticed = has_sound_http || (has_sound_tcp && ret[c].kind == DOUBT_CONNECTION);
-        /* If the application says that it is unhealthy, all passing checks have missed that. */
+        /* Warn only while all checks pass. A reliable check that would notice a dead application
+         * also makes the warning unnecessary. The exception is a body that says "unhealthy",
+         * because even the reliable checks have missed that problem. */
         if (!all_pass || (is_noticed && ret[c].kind != DOUBT_UNHEALTHY)) {
             ret[c].kind = DOUBT_NONE;
         }
@@ -77,6 +86,7 @@ static void add_doubt(struct ready *ready, uint32_t check, uint32_t first,
     const struct spec *spec = &ready->facts->state->spec;
     const struct check_doubt doubt = doubts[first][check];
     struct buffer line = {0};
+    assert(wordings[doubt.kind].answer != NULL);
     buffer_append_format(&line, "check %s of", spec->services[ready->service].checks[check].name);
     for (uint32_t r = first; r < spec->region_count; r++) {
         struct check_doubt *other = &doubts[r][check];

@@ -1,6 +1,7 @@
 /* Adds the rows about `public_url` to the output of `noctuactl ready`. They say what the nodes got
  * when they requested the URL in each region, as users would after a move there. The rows can warn,
  * but never fail, because no move depends on these requests. */
+#include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -11,7 +12,7 @@
 #define WHAT "public url"
 #define LIMIT "every region"
 
-/* What to do about a failure that all nodes see. */
+/* For each kind of failure, the advice to give if the URL works for no node in that region. */
 static const char *const remedies[URL_OUTCOME_COUNT] = {
     [URL_NO_CA] = "put the file on every node, in PEM format",
     [URL_NO_LOOKUP] = "check the nodes' resolvers and `inspect.name_server`",
@@ -42,7 +43,8 @@ static bool are_alike(struct url_finding a, struct url_finding b) {
     return a.outcome == b.outcome && a.status == b.status && a.address == b.address;
 }
 
-/* Returns the nodes, as bits, whose request in the region got at least as far as `outcome`. */
+/* Returns a bit mask of the nodes whose request to the region got at least as far as `outcome`. The
+ * values of enum url_outcome are ordered by how far a request got. */
 static uint32_t nodes_that_reach(const struct ready *ready, uint32_t region, enum url_family family,
                                  enum url_outcome outcome) {
     uint32_t nodes = 0;
@@ -52,6 +54,8 @@ static uint32_t nodes_that_reach(const struct ready *ready, uint32_t region, enu
     return nodes;
 }
 
+/* Returns what the region must do with a request for the URL. The active region (rehearsal->lost)
+ * must answer it. For a standby, the spec's key `standby` decides. */
 static enum url_standby demand_of(const struct ready *ready, uint32_t region) {
     return region == ready->rehearsal->lost ? URL_STANDBY_UP : spec_of(ready)->public_url.standby;
 }
@@ -90,14 +94,19 @@ static bool is_fault(const struct ready *ready, uint32_t node, uint32_t region,
         return false;
     }
     if (outcome == URL_NO_LOOKUP || outcome == URL_NO_ADDRESS) {
-        /* A service may do without one family, but then it does so in every region. */
+        /* It is fine for a service to have only IPv4 or only IPv6 addresses. So a missing address
+         * is a fault only if the other family has no address either, or if another region does have
+         * an address of this family. */
         return other.outcome <= URL_NO_ADDRESS || some_region_has_address(ready, node, family);
     }
     if (demand_of(ready, region) != URL_STANDBY_UP) {
-        /* An idle standby may have no listener, but a certificate that it shows must be right. */
+        /* A standby that needn't answer may refuse the connection or fail the TLS handshake. But if
+         * it presents a certificate, that certificate must be valid. */
         return outcome != URL_NO_CONNECTION && outcome != URL_NO_HANDSHAKE;
     }
     if (family == URL_IPV6 && outcome == URL_NO_CONNECTION) {
+        /* The node itself may lack a route for IPv6. Blame the region only if IPv6 works for this
+         * node elsewhere, and no node could connect to the region. */
         return node_has_ipv6(ready, node) &&
                nodes_that_reach(ready, region, family, URL_NO_HANDSHAKE) == 0;
     }
@@ -106,7 +115,8 @@ static bool is_fault(const struct ready *ready, uint32_t node, uint32_t region,
 
 /* --- the rows --- */
 
-/* Appends the value of the record that the finding is about: a name, or one of its addresses. */
+/* Appends the destination that a node's request went to: the DNS name in the region's record or, if
+ * the record lists addresses, the address at `position`. */
 static void append_value(const struct ready *ready, uint32_t region, enum url_family family,
                          uint32_t position, struct buffer *line) {
     const char *value = url_destination(spec_of(ready), region, ready->rehearsal->lost, family);
@@ -116,8 +126,9 @@ static void append_value(const struct ready *ready, uint32_t region, enum url_fa
     buffer_append_format(line, "%.*s", (int)strcspn(value, "\n"), value);
 }
 
-/* Whether the site only asks for a login, turns the nodes away, or sends its users elsewhere. That
- * may be intended, unless the URL works in another region. */
+/* Returns whether the failure may be the site's normal behaviour: it asks for a login, refuses or
+ * throttles the nodes, or redirects them. Such an answer isn't taken as normal if a request for the
+ * URL succeeds in any region. */
 static bool may_be_intended(const struct ready *ready, struct url_finding finding) {
     bool works = false;
     for (uint32_t r = 0; r < ready->facts->state->spec.region_count; r++) {
@@ -133,6 +144,7 @@ static bool may_be_intended(const struct ready *ready, struct url_finding findin
 static void add_fault(struct ready *ready, uint32_t region, enum url_family family,
                       struct url_finding finding, uint32_t nodes) {
     const struct state *state = ready->facts->state;
+    assert(nodes != 0 && url_outcome_fails(finding.outcome));
     uint32_t working = nodes_that_reach(ready, region, family, URL_CONNECTED);
     char text[URL_FINDING_SIZE];
     struct buffer line = {0};
@@ -182,7 +194,8 @@ static void add_faults(struct ready *ready, uint32_t region, enum url_family fam
     }
 }
 
-/* Appends what was found in a region without faults. Returns false if a result is still due. */
+/* Appends the result for a region that has no faults, such as "us-west-2 works over IPv4". Returns
+ * false if the region should be tested, but no node has tried it yet. */
 static bool append_good_region(const struct ready *ready, uint32_t region, struct buffer *line) {
     const struct spec_public_url *url = &spec_of(ready)->public_url;
     enum url_standby demand = demand_of(ready, region);

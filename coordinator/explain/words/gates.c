@@ -115,6 +115,7 @@ void document_gate_limit(enum gate gate, const struct gate_reading *reading,
         [GATE_MONGO_CONFIG] = "committed",
         [GATE_MONGO_VERSIONS] = "of one kind",
     };
+    assert(gate < GATE_COUNT);
     if (words[gate] != NULL) {
         (void)text_copy(text, GATE_TEXT_SIZE, words[gate]);
     } else if (gate == GATE_REPLICATION_LAG) {

@@ -1,6 +1,8 @@
-/* Matches the beginning of a message with the phrases of own_words.def (explain/own_words.h). */
+/* Matches the beginning of a message against the phrases in own_words.def, and withholds the rest.
+ * See explain/own_words.h. */
 #include "explain/own_words.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -11,9 +13,10 @@
 #define LETTERS CAPITALS "abcdefghijklmnopqrstuvwxyz"
 #define PLACEHOLDERS "#~!@&*^"
 #define LEFT_OUT "..."
-/* Messages cut long names, but never to fewer characters than this. */
+/* A message may contain a truncated name, but keeps at least this many of its characters. So a word
+ * of at least this length also matches a name that begins with the word. */
 #define CUT_NAME_MIN 40
-/* The room that is kept for the command. */
+/* The most characters of the command in the suffix " [see COMMAND]". */
 #define COMMAND_MAX 100
 
 static const struct phrase {
@@ -27,7 +30,9 @@ static const struct phrase {
 #undef ENDS
 };
 
-/* What is shown of the part of a message that has been read. */
+/* The progress of matching one message. `rest` is the part of the message that hasn't been matched
+ * yet. `shown` holds the `length` bytes of output so far, without a terminating NUL. `left_out` is
+ * true if some text has been withheld. */
 struct reading {
     const struct state *state;
     uint32_t service;
@@ -60,6 +65,8 @@ static bool is_name_of_service(const struct state *state, uint32_t service, cons
     return is;
 }
 
+/* Returns whether the next `length` bytes of the message are the host of a member of the service's
+ * replica set. */
 static bool is_member(const struct reading *reading, size_t length) {
     const struct state *state = reading->state;
     bool is = false;
@@ -71,6 +78,8 @@ static bool is_member(const struct reading *reading, size_t length) {
     return is;
 }
 
+/* Returns whether the next `length` bytes of the message are the name of a region or a node, or a
+ * name from the service's spec. */
 static bool is_name(const struct reading *reading, size_t length) {
     const struct state *state = reading->state;
     bool is = false;
@@ -93,7 +102,8 @@ static size_t word_length(const char *text) {
     return length;
 }
 
-/* Returns how many bytes of the message the placeholder stands for, or 0 if it doesn't fit. */
+/* Returns how many bytes at the start of reading->rest match the placeholder, or 0 if the text
+ * doesn't match. own_words.def lists the placeholders. */
 static size_t placeholder_length(const struct reading *reading, char placeholder) {
     const char *text = reading->rest;
     size_t length = word_length(text);
@@ -117,8 +127,10 @@ static size_t placeholder_length(const struct reading *reading, char placeholder
     }
 }
 
-/* Reads `length` bytes of the message, and shows either them or LEFT_OUT. */
+/* Consumes `length` bytes of the message. If `is_shown` is true, appends those bytes to the output;
+ * otherwise appends LEFT_OUT in their place. */
 static void take(struct reading *reading, size_t length, bool is_shown) {
+    assert(reading->length < sizeof reading->shown);
     size_t size = is_shown ? length : strlen(LEFT_OUT);
     bool fits = reading->length + size < sizeof reading->shown;
     if (fits) {
@@ -129,8 +141,10 @@ static void take(struct reading *reading, size_t length, bool is_shown) {
     reading->rest += length;
 }
 
-/* Returns the length of the text up to the last occurrence of the words with which `pattern`
- * begins, or 0. It must be the last, because the other system's text may have these words too. */
+/* Finds the end of the text that the placeholder ^ withholds. `pattern` is the rest of the phrase
+ * after the ^, and begins with literal text. Returns the offset of the last occurrence of that
+ * literal text in `text`, or 0 if there is none. The first occurrence wouldn't be safe, because the
+ * other system's text may contain the same words. */
 static size_t length_before(const char *text, const char *pattern) {
     size_t words = strcspn(pattern, PLACEHOLDERS);
     size_t length = strlen(text);
@@ -140,7 +154,8 @@ static size_t length_before(const char *text, const char *pattern) {
     return length;
 }
 
-/* Reads one phrase. Returns false if the message doesn't go on with it. */
+/* Matches one phrase against the rest of the message, and consumes the matching text. Returns false
+ * if the phrase doesn't match; the caller must then discard `reading`. */
 static bool read_phrase(struct reading *reading, const char *pattern) {
     while (*pattern != '\0') {
         size_t length = strcspn(pattern, PLACEHOLDERS);
@@ -165,7 +180,8 @@ static bool read_phrase(struct reading *reading, const char *pattern) {
     return true;
 }
 
-/* Reads the phrase that matches the most of the message. Returns whether another may follow. */
+/* Consumes the phrase that matches the longest part of the remaining message. Returns true if
+ * another phrase may follow, which is so after a LEADS phrase. */
 static bool read_longest_phrase(struct reading *reading) {
     struct reading best = *reading;
     bool leads = false;

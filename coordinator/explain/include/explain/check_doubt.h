@@ -1,5 +1,6 @@
-/* The reasons why a check that passes may hide a dead application. The probes find them in the
- * answers (probe/doubt.h), and `noctuactl ready` warns of them. They never change a vote. */
+/* A doubt is a reason to believe that a passing check would also pass if the application were dead.
+ * The probes look for such reasons in the answers that they get (probe/doubt.h), and `noctuactl
+ * ready` warns about them. A doubt never changes a node's vote. */
 #ifndef EXPLAIN_CHECK_DOUBT_H
 #define EXPLAIN_CHECK_DOUBT_H
 
@@ -11,10 +12,12 @@ enum check_doubt_kind {
     DOUBT_CDN,         /* a cache or a CDN answered without asking the region */
     DOUBT_BALANCER,    /* a load balancer or a web server made the answer itself */
     DOUBT_REDIRECT,
-    DOUBT_ERROR_STATUS, /* `expect` accepts an error that a proxy sends */
-    DOUBT_UNHEALTHY,    /* the JSON body says that the application is unhealthy */
-    DOUBT_PAGE,         /* an HTML page whose content the check doesn't test */
-    DOUBT_CONNECTION,   /* a TCP check of a load balancer or a web server */
+    /* The check's key `expect` accepts an error status that a proxy sends when the application is
+     * down. */
+    DOUBT_ERROR_STATUS,
+    DOUBT_UNHEALTHY,  /* the JSON body says that the application is unhealthy */
+    DOUBT_PAGE,       /* an HTML page whose content the check doesn't test */
+    DOUBT_CONNECTION, /* a TCP check of a load balancer or a web server */
     CHECK_DOUBT_COUNT
 };
 

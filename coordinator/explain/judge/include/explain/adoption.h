@@ -1,5 +1,6 @@
-/* Judges where a service that isn't adopted should be adopted, from the clues that the leader has
- * read (core/adoption.h), and tells how far adoptions have come. */
+/* Decides in which region a service should be adopted, and reports the progress of adoptions. The
+ * decision rests on clues: what the leader has read from the service's zones, latch, replica set
+ * and name servers about the region that serves it (core/adoption.h). */
 #ifndef EXPLAIN_ADOPTION_H
 #define EXPLAIN_ADOPTION_H
 
@@ -13,18 +14,28 @@
 struct adoption_verdict {
     enum {
         ADOPTION_CLEAR,
-        ADOPTION_UNCLEAR,     /* a person must name the region */
-        ADOPTION_OF_STRANGER, /* a target has a stranger's fence, which a person may accept */
-        ADOPTION_OVERTAKEN,   /* that stranger is newer than this group, so its fence must stay */
+        ADOPTION_UNCLEAR, /* the clues aren't enough, so a person must name the region */
+        /* A target has a fence that was written by a stranger: another group with this group's
+         * name, such as one from a second recovery. A person may choose to adopt the service
+         * anyway. */
+        ADOPTION_OF_STRANGER,
+        /* A target has the fence of a newer incarnation of the group. This group must not replace
+         * that fence. */
+        ADOPTION_OVERTAKEN,
     } kind;
     uint32_t fitting; /* the regions that fit all clues, as bits */
-    uint32_t region; /* where to adopt the service; only a suggestion unless the verdict is clear */
-    char found[CONCERN_TEXT_SIZE]; /* such as "records: us-west-2; primary: us-west-2" */
-    /* Unless the verdict is clear: the reason, and the command with which a person decides. The
-     * command may be "". */
+    /* The region in which to adopt the service. Unless `kind` is ADOPTION_CLEAR, it is only a
+     * suggestion. */
+    uint32_t region;
+    /* The clues as text, such as "records: us-west-2; primary: us-west-2". */
+    char found[CONCERN_TEXT_SIZE];
+    /* Unless `kind` is ADOPTION_CLEAR, `why` says why Noctua can't decide by itself, and `command`
+     * is the command with which a person can decide. `command` is "" if there is no such
+     * command. */
     char why[CONCERN_TEXT_SIZE], command[ADVICE_SIZE];
 };
 
+/* Decides from the clues in `found` where the service should be adopted. */
 void adoption_judge(const struct state *state, uint32_t service, const struct whereabouts *found,
                     struct adoption_verdict *ret);
 
@@ -37,7 +48,8 @@ void adoption_judge(const struct state *state, uint32_t service, const struct wh
  *   stopped  a person must look */
 json_t *document_adoptions(const struct facts *facts);
 
-/* The row NOT ADOPTED of the table of concerns. */
+/* Detects the concern NOT ADOPTED (see concerns/rows.h): the group was recovered, and some services
+ * haven't been adopted again. The concern is about the whole group, so `service` is ignored. */
 bool concern_not_adopted(const struct facts *facts, uint32_t service, struct concern *concern);
 
 #endif

@@ -27,11 +27,12 @@ void document_append_unmade_checks(const struct facts *facts, uint32_t service, 
 const struct report_opinion *facts_worst_opinion(const struct facts *facts, uint32_t service,
                                                  uint32_t region);
 
-/* Whether the node has an opinion of the region, or is making the probes that lead to one. */
+/* Returns whether the node has an opinion about the service's health in the region, or is running
+ * the probes that will give it an opinion. */
 bool facts_node_is_probing(const struct facts *facts, uint32_t node, uint32_t service,
                            uint32_t region);
-/* Whether some node has no committed opinion of the region, but will have one without anybody's
- * help. */
+/* Returns whether some node's opinion of the region isn't committed yet, but will be without any
+ * action by a person. A caller then only has to wait. */
 bool facts_awaits_probes(const struct facts *facts, uint32_t service, uint32_t region);
 
 /* Returns the JSON array [{region, check, percent, day_percent}], with an entry for each region in

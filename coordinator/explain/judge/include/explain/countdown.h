@@ -1,5 +1,5 @@
-/* Says what Noctua will do about an outage by itself, and when. `status`, `explain`, the web page
- * and the alarms all take their countdown from here, so that they show the same. */
+/* Says what Noctua will do automatically about an outage, and when. `status`, `explain`, the web
+ * page and the alarms all get their countdown from these functions, so they always agree. */
 #ifndef EXPLAIN_COUNTDOWN_H
 #define EXPLAIN_COUNTDOWN_H
 
@@ -16,25 +16,28 @@ enum countdown_event {
 struct countdown {
     enum countdown_event event;
     uint32_t to;
-    /* The time that is left depends on how the region fails. If it refuses the probes at once, the
-     * window ends after the spec's `confirm`, which is the deadline for a veto. If the probes hang
-     * until their timeout, it may end as late as `latest_ms`. Both times are 0 if this node doesn't
-     * know them. */
+    /* The time until the confirm window ends is a range, because it depends on how the region
+     * fails. If the region refuses the probes at once, the window lasts as long as the spec's
+     * `confirm`, and ends in `soonest_ms`. A veto must arrive before then. If the probes hang until
+     * their timeout, the window may end as late as `latest_ms`. Both times are 0 if this node
+     * doesn't know them. */
     uint64_t soonest_ms, latest_ms;
 };
 
-/* Fills in the countdown. Returns false if there is none, because something blocks the failover;
- * outage_say_why then says what. */
+/* Stores the outage's countdown in *ret. Returns false if something blocks the failover, so that
+ * there is no countdown. Call outage_say_why to learn what blocks it. */
 bool countdown_of_outage(const struct facts *facts, const struct outage *outage,
                          struct countdown *ret);
 /* Like countdown_of_outage, but also returns false if the service has no outage. */
 bool countdown_of_service(const struct facts *facts, uint32_t service, struct countdown *ret);
 
-/* Returns the first time that countdown_say_when names, or UINT64_MAX if it names none. */
+/* Returns the duration that countdown_say_when would write, in milliseconds; for a range such as
+ * "in 20s to 35s", the lower end. Returns UINT64_MAX if the time is unknown, or if the failover
+ * only waits for approval. */
 uint64_t countdown_shown_ms(const struct countdown *countdown);
 /* Appends "in 20s", "in 20s to 35s", "within 15s" or "once that is confirmed". */
 void countdown_say_when(const struct countdown *countdown, char text[CONCERN_TEXT_SIZE]);
-/* Appends what the service does, such as "moves to us-west-2 in 20s". */
+/* Appends what will happen to the service and when, such as "moves to us-west-2 in 20s". */
 void countdown_say(const struct state *state, const struct countdown *countdown,
                    char text[CONCERN_TEXT_SIZE]);
 

@@ -15,10 +15,13 @@ const struct policy_input *facts_policy_input(const struct facts *facts,
 /* Returns whether this node hears from `node`. On the leader, that means that it has a recent
  * report from `node`. On other nodes, it means that the link to `node` is up. */
 bool facts_node_is_seen(const struct facts *facts, uint32_t node);
-/* Returns whether people should be told that `node` is there. That also needs its link, because the
- * report of a node that has ended stays recent for some seconds. */
+/* Returns whether `node` should be shown to people as running. This is stricter than
+ * facts_node_is_seen: the link to `node` must also be up, because a node's last report still counts
+ * as recent for some seconds after the node has stopped. */
 bool facts_node_is_present(const struct facts *facts, uint32_t node);
+
 #define NODE_LEAST 3 /* a group with fewer voters can't survive the loss of one */
+
 /* How many voting nodes there are, how many of them this node hears from, and how many a quorum
  * needs. */
 struct quorum {
@@ -30,7 +33,8 @@ struct quorum facts_quorum(const struct facts *facts, uint32_t without);
 /* Returns whether, as far as this node knows, the group has no quorum and so can't decide anything.
  * The state that this node shows is then out of date, or soon will be. */
 bool facts_lacks_quorum(const struct facts *facts);
-/* Like facts_lacks_quorum, but false during an ordinary election, which a command outlasts. */
+/* Like facts_lacks_quorum, but returns false during an ordinary election of a leader. An election
+ * is short, so an operator's command simply waits for its end. */
 bool facts_is_cut_off(const struct facts *facts);
 /* Returns the last report of `node`, or NULL if this node has none or it has expired. */
 const struct report *facts_node_report(const struct facts *facts, uint32_t node);
@@ -46,8 +50,9 @@ struct target_facts facts_read_target(const struct facts *facts, uint32_t servic
                                       const char *zone);
 
 /* Returns whether `status` should show the service as "moving". That is normally so whenever the
- * service has an open operation. The exception is when the active region is suspected of being
- * down, and an automatic failover would be allowed to replace that operation. */
+ * service has an open operation. One exception is when the active region is suspected of being
+ * down, and an automatic failover would be allowed to replace that operation. The other is an
+ * adoption that stays open only to write its fences. */
 bool service_is_shown_moving(const struct service *service);
 
 /* Returns how long the service's confirm window has been open, or UINT64_MAX if that is unknown.

@@ -1,5 +1,6 @@
-/* Says where a node's file, noctuad.yaml, disagrees with the group. The node's log, `nodes` and
- * `status` all take their words from here. The functions are pure. */
+/* Describes how a node's configuration file, noctuad.yaml, disagrees with the group's state. The
+ * node's log, `noctuactl nodes` and `noctuactl status` all get their texts from these functions,
+ * which have no side effects. */
 #ifndef EXPLAIN_NODE_FILE_H
 #define EXPLAIN_NODE_FILE_H
 
@@ -10,23 +11,29 @@
 
 struct node_file_trouble {
     char what[NODE_FILE_TEXT_SIZE]; /* what is wrong: a sentence without its full stop */
-    char cure[NODE_FILE_TEXT_SIZE]; /* what to do, likewise; it leads up to `command` */
-    char command[ADVICE_SIZE];      /* "" if there is none */
+    /* What to do about it, also without a full stop. If there is a `command`, it is shown after
+     * this text. */
+    char cure[NODE_FILE_TEXT_SIZE];
+    char command[ADVICE_SIZE]; /* "" if there is none */
 };
 
-/* Returns the region that the node's file names, if the group counts the node in another one.
- * Returns NULL if they agree, or if no report of the node is at hand. */
+/* Returns the region that the node's file names, if it differs from the region that the group's
+ * state has for the node. Returns NULL if the two agree, or if this node has no report from that
+ * node. */
 const char *node_file_other_region(const struct facts *facts, uint32_t node);
 
-/* Returns a node from which this node doesn't hear, or NONE_INDEX. The regions can be accepted only
- * if there is none, because that node's file may have been corrected too. */
+/* Returns the index of a node from which this node doesn't hear, or NONE_INDEX if it hears from
+ * all. The group may accept the regions in the nodes' files only while all nodes are heard, because
+ * the region in a silent node's file may have been corrected too. */
 uint32_t node_file_find_unheard(const struct facts *facts);
 
-/* Returns whether something is wrong with the node's file, and describes the first such thing. */
+/* Checks the node's file. If there is a problem, describes the first problem in *ret and returns
+ * true. */
 bool node_file_judge(const struct facts *facts, uint32_t node, struct node_file_trouble *ret);
 
-/* Like node_file_judge, for a list of all nodes. It leaves out a trouble that the node shares with
- * an earlier node, and adds that the node and this one refuse each other's link. */
+/* Like node_file_judge, but for callers that list the problems of all nodes. To avoid duplicates,
+ * it skips a problem that an earlier node has with the same text. If that leaves no problem, it
+ * reports whether the link between `node` and this node was refused by either side. */
 bool node_file_judge_for_list(const struct facts *facts, uint32_t node,
                               struct node_file_trouble *ret);
 

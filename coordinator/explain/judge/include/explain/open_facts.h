@@ -1,16 +1,19 @@
-/* The facts from which everything on the HTTP port is made. They are a copy that has only the
- * members which open_facts.c names, and whose messages are reduced to Noctua's own words
- * (explain/own_words.h). So a member that is added to the facts stays off the port until it is
- * named there.
+/* A filtered copy of the facts, from which all answers of the HTTP port are made. Anybody can read
+ * that port, and text from other systems may contain secrets. So each message in the copy is
+ * reduced to Noctua's own words (explain/own_words.h). The copy has only the members that
+ * open_facts.c lists, so a new member of `struct facts` doesn't reach the port until it is listed
+ * there.
  *
- * The state is too large to copy. Its messages are read through DETAIL_OF instead. */
+ * The state is too large to copy, so its messages aren't filtered here. Read them through DETAIL_OF
+ * and DETAIL_OF_RUN, which filter them. */
 #ifndef EXPLAIN_OPEN_FACTS_H
 #define EXPLAIN_OPEN_FACTS_H
 
 #include "base/arena.h"
 #include "explain/facts.h"
 
-/* It points to itself, so it must not be copied. */
+/* Holds the filtered facts. This struct contains pointers to itself, so don't copy or move it after
+ * open_facts_init. */
 struct open_facts {
     struct facts facts;
     const struct facts *full;
@@ -18,27 +21,31 @@ struct open_facts {
     struct set_checks *checks[SERVICE_MAX];
 };
 
-/* Returns the copy, which is valid until open_facts_finish. */
+/* Makes the filtered copy of `full`, and returns it. The copy is valid until open_facts_finish. */
 const struct facts *open_facts_init(struct open_facts *open, const struct facts *full);
 void open_facts_finish(struct open_facts *open);
 
-/* Return the `detail` of a step of the service's last operation, and of a run's step: all of it for
- * noctuactl and messages, and Noctua's own words for the HTTP port. The text is valid until the
+/* DETAIL_OF returns the `detail` of a step of the service's last operation, and DETAIL_OF_RUN
+ * returns that of a run's step. If the facts are for the HTTP port, the text is reduced to Noctua's
+ * own words. For noctuactl and for messages, the text is complete. The result is valid until the
  * enclosing block ends. */
 #define DETAIL_OF(facts, service, step)                                                            \
     open_facts_detail((facts), (service), (step), (char[REASON_SIZE]){""})
 #define DETAIL_OF_RUN(facts, run, step)                                                            \
     open_facts_run_detail((facts), (run), (step), (char[REASON_SIZE]){""})
 
+/* The functions behind the two macros. `room` is the buffer for the reduced text. */
 const char *open_facts_detail(const struct facts *facts, uint32_t service, const struct step *step,
                               char room[REASON_SIZE]);
 const char *open_facts_run_detail(const struct facts *facts, const struct run *run,
                                   const struct run_step *step, char room[REASON_SIZE]);
 
-/* Reduces a message about the run with this number, like own_words. */
+/* Calls own_words for a message about the run with this number. If text is withheld, the result
+ * refers to `noctuactl runs`. */
 const char *own_words_of_run(const struct state *state, uint64_t number, const char *message,
                              char ret_text[REASON_SIZE]);
-/* Reduces a message about a step of the service's operation with this epoch, like own_words. */
+/* Calls own_words for a message about a step of the service's operation with this epoch. If text is
+ * withheld, the result refers to `noctuactl history`. */
 const char *own_words_of_step(const struct state *state, const char *service, uint64_t epoch,
                               const char *message, char ret_text[REASON_SIZE]);
 

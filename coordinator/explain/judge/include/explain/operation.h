@@ -9,21 +9,24 @@
 /* Returns the noun for an operation of this kind, such as "adoption". */
 const char *operation_noun(enum execution_kind kind);
 
-/* Appends ": " and the leader's last problem with this step of the open operation, without a full
- * stop. Returns false, and appends nothing, if this node knows of no problem. */
+/* Appends ": " and the reason why this step of the open operation makes no progress, without a full
+ * stop. Only the leader knows such reasons. Returns false, and appends nothing, if this node knows
+ * none. */
 bool operation_say_trouble(const struct facts *facts, uint32_t service, uint32_t step,
                            char text[CONCERN_TEXT_SIZE]);
 
-/* Appends "; step dns waits: AccessDenied" if a step that should be quick has a problem. */
+/* If a step that normally ends quickly is waiting, and the reason is known, appends a text such as
+ * "; step dns waits: AccessDenied". */
 void operation_say_wait(const struct facts *facts, uint32_t service, char text[CONCERN_TEXT_SIZE]);
 
 /* Appends "adoption of shop is under way", followed by the words of operation_say_wait. */
 void operation_say_under_way(const struct facts *facts, uint32_t service,
                              char text[CONCERN_TEXT_SIZE]);
 
-/* Writes the command for an adoption of the service in region `to`, with --skip for a veto, a pause
- * or a maintenance. If `to` is NONE_INDEX, the command leaves out the region where it can. If the
- * adoption would be refused all the same, writes a command that shows why. */
+/* Writes the command that adopts the service in region `to`. If a gate would fail, as during a
+ * veto, a pause or a maintenance, the command has --skip for that gate. If `to` is NONE_INDEX, the
+ * command names a region only if it needs --skip. If the adoption would be refused even with
+ * --skip, writes a `noctuactl explain` command instead, which shows the reason. */
 void operation_advise_adoption(const struct facts *facts, uint32_t service, uint32_t to,
                                char command[CONCERN_TEXT_SIZE]);
 

@@ -1,31 +1,37 @@
-/* Decides what the leader commits about a service's open outage, in an entry OUTAGE: the notes for
- * the post-mortem, and the outage's end (core/ledger.h, docs/topics/report.md).
+/* Decides what the leader records about a service's open outage, in a log entry of the kind OUTAGE:
+ * notes for the post-mortem report, and the end of the outage (core/ledger.h,
+ * docs/topics/report.md).
  *
- * The best evidence decides whether users are served: a request for `public_url`, then the answer
- * of the name servers, and then the records. Only the request verifies the end, or for a service
- * without that URL the name servers. Weaker evidence ends the outage unverified, or keeps it open
- * if it points to another region. */
+ * An outage ends when users are served again. The leader judges that by the best evidence that is
+ * available. Best is a request for `public_url`, then the name servers' answers, and last the
+ * zones' records. The end counts as verified only after a successful request or, if the service has
+ * no `public_url`, after correct answers of the name servers. Weaker evidence ends the outage as
+ * "not verified", or keeps the outage open if it shows that users are sent to another region. */
 #ifndef EXPLAIN_OUTAGE_NEWS_H
 #define EXPLAIN_OUTAGE_NEWS_H
 
 #include "explain/facts.h"
 
-/* How long a leader waits for a request or a name server that gives no usable answer. The wait
- * doesn't lengthen the recorded outage. */
+/* How long the leader waits for a usable result from `public_url` or the name servers, before it
+ * falls back on weaker evidence. This wait isn't added to the recorded duration of the outage. */
 #define OUTAGE_PROOF_WITHIN_MS 30000
 
-/* What a leader remembers of one service. It is all zero when the leader's term begins. The times
- * without "wall" are CLOCK_BOOTTIME. */
+/* What the leader keeps about one service between calls of outage_find_news. The struct is all zero
+ * when the leader's term begins. Times without "wall" in their name are on CLOCK_BOOTTIME. */
 struct outage_memory {
-    /* The outage's field of this name, and since when this leader has known that value. */
+    /* `may_end_wall_ms` is a copy of the same field of struct outage_record, and `since_ms` is when
+     * this leader first saw that value. */
     uint64_t may_end_wall_ms, since_ms;
-    /* The later of `since_ms` and the last time at which an answer showed users unserved. */
+    /* When the leader last had evidence that users weren't served, or `since_ms` if that is later.
+     * The wait of OUTAGE_PROOF_WITHIN_MS starts at this time. */
     uint64_t answered_ms;
-    uint64_t right_ms; /* since when the name servers have answered right, or 0 if they don't */
+    /* Since when the name servers have been answering with the active region; 0 if they aren't. */
+    uint64_t right_ms;
     uint64_t noted_ms; /* when this leader last noted why users aren't served */
 };
 
-/* Fills in *ret and returns true if there is something to commit. `facts` are the leader's. */
+/* Returns true if there is something new to record about the service's open outage. *ret is then
+ * the entry to propose. Call this function only with the leader's facts. */
 bool outage_find_news(const struct facts *facts, uint32_t service, struct outage_memory *memory,
                       struct command_outage *ret);
 

@@ -1,4 +1,5 @@
-/* Questions about the newest moves and events, which the state keeps. */
+/* Looks up recent moves and events. The state keeps only the newest of each, in two ring
+ * buffers. */
 #ifndef EXPLAIN_PAST_H
 #define EXPLAIN_PAST_H
 
@@ -10,8 +11,9 @@ const struct event *past_find_event(const struct state *state, uint64_t number);
 /* Returns the service's move with this epoch from the history, or NULL if it isn't kept. */
 const struct move *past_find_move(const struct state *state, const char *service, uint64_t epoch);
 
-/* Writes the names of the group's nodes whose states were found damaged in the last `within_ms`.
- * Returns the newest such event, or NULL if there is none. */
+/* Writes to `names` a comma-separated list of the nodes whose copy of the state was found to be
+ * damaged in the last `within_ms`. Returns the newest event that reports such damage, or NULL if
+ * there is none. */
 const struct event *facts_damaged_nodes(const struct facts *facts, uint64_t within_ms, char *names,
                                         size_t size);
 

@@ -1,7 +1,8 @@
-/* Tells how long it takes until a service's last user is served by the new region: after a region's
- * death, after a person's command, or from now on during a countdown or a move. core/promise.h adds
- * the parts up. These functions correct the parts by what the state, the history and the leader's
- * readings show, and put the sum into words. */
+/* A promise is an estimate of the time until all users of a service are served by the new region.
+ * It counts from a region's death, from a person's command, or, during a countdown or a move, from
+ * now. The time is a sum of parts, such as detection, promotion and DNS, and core/promise.h
+ * estimates those from the spec. The functions here correct the parts with the state, the history
+ * and the leader's readings, and put the sum into words. */
 #ifndef EXPLAIN_PROMISES_H
 #define EXPLAIN_PROMISES_H
 
@@ -12,19 +13,20 @@
 #include "explain/facts.h"
 #include "explain/preview.h"
 
-/* Returns the time for an automatic failover to region `to`. It counts from now if the active
- * region is suspected, and otherwise from the region's death. The caller must know that no gate
- * blocks the failover. */
+/* Estimates the time until users are served after an automatic failover to region `to`. The time
+ * counts from now if the active region is already suspected, and otherwise from the region's death.
+ * The caller must have checked that no gate blocks the failover. */
 struct promise promise_of_failover(const struct facts *facts, uint32_t service, uint32_t to);
 
-/* Stores in *ret the time from the beginning of the previewed move. Returns false if the preview is
- * of no move, or has no plan. */
+/* Estimates the time from the start of the previewed move until users are served, and stores it in
+ * *ret. Returns false if the previewed operation isn't a move, or has no plan. */
 bool promise_of_plan(const struct facts *facts, const struct move_preview *preview,
                      struct promise *ret);
 
-/* Stores in *ret the time that is left of the service's open move. Returns false if no move is
- * open, if it is paused, held, stopped or being cancelled, if a step is overdue, or if no time is
- * left. Copies that are overdue count as unknown. */
+/* Estimates the remaining time of the service's open move, and stores it in *ret. Returns false if
+ * there is no estimate: no move is open; the move is paused, held back, stopped or being cancelled;
+ * the group has no quorum; a step is overdue; or no time remains. If the copies take longer to
+ * start than expected, there is still an estimate, in which their part is unknown. */
 bool promise_of_move(const struct facts *facts, uint32_t service, struct promise *ret);
 
 /* Returns a sentence that says for how much longer resolvers may keep the addresses from before the
@@ -34,7 +36,8 @@ json_t *promise_of_caches(const struct facts *facts);
 /* Appends a text such as "about 53s" or "about 53s, plus the time for copies to start". */
 void promise_say(const struct promise *promise, char text[CONCERN_TEXT_SIZE]);
 
-/* Returns the JSON object {in_ms, text, parts [{part, ms}], on_top [part]}. `text` is what
+/* Returns the JSON object {in_ms, text, parts [{part, ms}], on_top [part]}. `in_ms` is the sum of
+ * `parts`. `on_top` lists the parts whose time is unknown, and so isn't in the sum. `text` is what
  * promise_say writes. */
 json_t *promise_document(const struct promise *promise);
 

@@ -11,7 +11,8 @@
  * and on a node that doesn't lead. */
 json_t *served_document(const struct facts *facts, uint32_t service);
 
-/* The row NOT SERVED of the table of concerns. */
+/* Detects the concern NOT SERVED (see concerns/rows.h): the request for `public_url` fails,
+ * although the active region passes its checks. */
 bool concern_not_served(const struct facts *facts, uint32_t service, struct concern *concern);
 
 #endif

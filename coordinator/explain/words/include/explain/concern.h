@@ -25,7 +25,7 @@ struct concern {
     /* `kind` is the number of the concern's row in the table in concerns/concerns.c. It is below
      * CONCERN_KIND_MAX, and may differ between versions of Noctua. */
     uint32_t kind;
-    const char *word; /* "BLOCKED", "vetoed" */
+    const char *word; /* the concern's short label, such as "BLOCKED" or "vetoed" */
     enum concern_level level;
     /* The service's index in the spec; NONE_INDEX if the concern is about the group or about all
      * services. */

@@ -1,22 +1,25 @@
-/* Reduces a message to what the HTTP port may show. That port asks for no certificate, and a
- * message may quote another system, whose text can hold anything, including secrets.
+/* Reduces a message to the part that the HTTP port may show. Anybody can read that port without a
+ * certificate, and a message may quote text from another system, which could contain secrets.
  *
- * Nothing has to be marked as foreign. Instead, a message is shown from its beginning only for as
- * long as it consists of the phrases in words/own_words.def. So the result holds nothing but
- * those phrases, the group's own names, short numbers, and at most one error code, whichever
- * version or node wrote the message. The result is only for people to read. */
+ * The code that writes a message doesn't have to mark such quotations. Instead, the message is
+ * matched from its beginning against a list of Noctua's own phrases (words/own_words.def), and is
+ * cut off where it stops matching. So the result contains only those phrases, names from the
+ * group's state, short numbers, and at most one error code, no matter which version or node wrote
+ * the message. The result is meant for people, not for parsing. */
 #ifndef EXPLAIN_OWN_WORDS_H
 #define EXPLAIN_OWN_WORDS_H
 
 #include "core/state.h"
 
 #define OWN_CODE_MAX 48 /* the most characters in another system's error code */
+/* The most characters in a number or a duration that is shown. */
 #define OWN_DIGITS_MAX 7
 
-/* Writes the part of `message` that may be shown to `ret_text`, and returns `ret_text`. The names
- * of the service with the index `service` count as the group's own; the index may be NONE_INDEX.
- * If anything is withheld, the text ends by naming `command`, which should show all of it. The text
- * is empty only if the message is. */
+/* Writes the part of `message` that may be shown to `ret_text`, and returns `ret_text`. Names that
+ * belong to the service with the index `service`, such as its records and zones, may be shown too;
+ * pass NONE_INDEX for no service. If anything is withheld, the text ends with "[see COMMAND]", so
+ * `command` should be a command that shows the whole message. The text is empty only if the message
+ * is empty. */
 const char *own_words(const struct state *state, uint32_t service, const char *message,
                       const char *command, char ret_text[REASON_SIZE]);
 
