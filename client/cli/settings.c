@@ -18,7 +18,8 @@
 /* The groups that have saved settings. */
 struct saved {
     char root[PATH_MAX];
-    char names[LISTED_SIZE]; /* "prod, staging", as far as they fit */
+    /* Their names as a list, such as "prod, staging". The list is cut off if it is too long. */
+    char names[LISTED_SIZE];
     uint32_t count;
 };
 
@@ -30,7 +31,8 @@ static const char *nonempty_variable(const char *name) {
 enum error_code settings_root(char ret_path[PATH_MAX], struct error *error) {
     const char *config = nonempty_variable("XDG_CONFIG_HOME");
     const char *home = nonempty_variable("HOME");
-    if (config != NULL && config[0] == '/') { /* the standard says to ignore a relative path */
+    if (config != NULL && config[0] == '/') {
+        /* The XDG Base Directory specification says to ignore a relative path. */
         return directory_path(config, "noctua", ret_path, error);
     }
     return home != NULL ? directory_path(home, ".config/noctua", ret_path, error)
@@ -38,8 +40,9 @@ enum error_code settings_root(char ret_path[PATH_MAX], struct error *error) {
                                     "HOME isn't set, so there is no place for a group's settings");
 }
 
-/* Any directory with a group's name counts. If one that lacks a file didn't, its commands would go
- * to the remaining group. */
+/* Returns true if `root` has a directory for the group `name`. The directory's files aren't checked
+ * on purpose: if a group with a missing file were ignored, commands meant for it would go to the
+ * only other saved group. */
 static bool is_saved(const char *root, const char *name) {
     char path[PATH_MAX] = "";
     return text_is_name(name, NAME_SIZE - 1) && TEXT_APPEND(path, "%s/%s/", root, name) &&
@@ -59,7 +62,9 @@ static void list_saved(struct saved *saved) {
     free(entries);
 }
 
-/* The package makes this directory on every machine, and closes it to ordinary users. */
+/* Returns true if the default TLS directory may hold a user's certificate that this user can read.
+ * The directory's existence isn't enough, because the Noctua package creates it on every machine,
+ * with no access for ordinary users. */
 static bool has_default_certificate(void) {
     return access(TLS_DEFAULT, X_OK) == 0 && tls_directory_may_hold(TLS_DEFAULT, TLS_KIND_USER);
 }
@@ -70,9 +75,10 @@ bool settings_lack_certificate(const struct options *options) {
                : !tls_directory_may_hold(options->tls, TLS_KIND_USER);
 }
 
-/* Fills settings->directory, or leaves it empty if the defaults hold. `group` is NULL unless the
- * user has named one. `is_partly_given` says that an option or a variable names the nodes or the
- * certificate. */
+/* Chooses a saved group, and stores its directory in settings->directory. Leaves that field empty
+ * if the default settings apply. `group` is the group that the user has named, or NULL.
+ * `is_partly_given` is true if an option or environment variable already gives the nodes' addresses
+ * or the certificate. */
 static enum error_code choose_group(const char *group, bool is_partly_given,
                                     struct settings *settings) {
     struct saved saved = {.count = 0};
@@ -100,7 +106,8 @@ static enum error_code choose_group(const char *group, bool is_partly_given,
     return directory_path(saved.root, saved.names, settings->directory, error);
 }
 
-/* The file lists addresses as --endpoints does, or one on each line. */
+/* Reads the saved group's file `endpoints` into settings->endpoints, as a comma-separated list. In
+ * the file, commas, spaces or newlines separate the addresses. */
 static enum error_code read_endpoints(struct settings *settings) {
     char path[PATH_MAX];
     char *text = NULL;
@@ -121,7 +128,7 @@ static enum error_code read_endpoints(struct settings *settings) {
     return ERROR_OK;
 }
 
-/* Sets *value unless it is set, and then notes its origin. */
+/* If *value is still NULL, sets it to `next`, and records in *origin where that value came from. */
 static void fall_back(const char **value, const char **origin, const char *next,
                       const char *next_origin) {
     if (*value == NULL) {

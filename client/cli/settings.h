@@ -19,7 +19,8 @@
 #define SETTINGS_ENDPOINTS_FILE "endpoints"
 #define SETTINGS_ENDPOINTS_SIZE 8192
 
-/* The texts to which settings_find makes the options point. */
+/* Storage for the strings and the error that settings_find puts into the options. This structure
+ * must live as long as the options are used. */
 struct settings {
     char directory[PATH_MAX];
     char endpoints[SETTINGS_ENDPOINTS_SIZE];
@@ -30,11 +31,13 @@ struct settings {
 /* Returns the directory that holds the saved groups. It may not exist. */
 enum error_code settings_root(char ret_path[PATH_MAX], struct error *error);
 
-/* Whether the user surely has no certificate. Call this after settings_find. */
+/* Returns true if it is certain that the chosen TLS directory has no user certificate that this
+ * user could use. Call this after settings_find. */
 bool settings_lack_certificate(const struct options *options);
 
-/* Completes `endpoints` and `tls` in the options, and sets `settings_origin`. A failure is kept in
- * `settings_error`, because it matters only to a command that asks the group. */
+/* Fills in options->endpoints and options->tls if they are unset, and sets
+ * options->settings_origin. A failure isn't returned but stored in options->settings_error, because
+ * it matters only to commands that contact the group. */
 void settings_find(struct options *options, struct settings *settings);
 
 #endif

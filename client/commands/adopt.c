@@ -1,9 +1,10 @@
-/* `adopt --all` adopts each service that isn't adopted in the region where it runs. The leader
- * finds the regions, and this file sends the same requests as `adopt SERVICE`. The command keeps no
- * state of its own, so it can be repeated at any point.
+/* `adopt --all` adopts every service that isn't adopted yet, each in the region where it currently
+ * runs. The leader finds the regions, and this file sends the same requests as `adopt SERVICE`. The
+ * command saves no state, so it can be interrupted and run again at any point.
  *
- * One JSON document holds the progress. A service's `state` begins as planned, skipped, released or
- * waits, and the leader's later answers (explain/adoption.h) update it. */
+ * One JSON document, with a row for each service, tracks the progress. A row's `state` starts as
+ * "planned", "skipped", "released" or "waits", and is updated from the leader's later answers.
+ * explain/adoption.h describes the states. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -14,8 +15,9 @@
 #include "views/views.h"
 
 #define LOOK_EVERY_MS 200
-/* Once all services can be moved, the command waits for their fences only while there is progress.
- * The next command may be an urgent failover. */
+/* When every adoption is far enough for its service to be moved, but some targets still lack the
+ * new fence, the command stops waiting after this long without progress. The user's next command
+ * may be an urgent failover. */
 #define QUIET_MS 3000
 
 static json_t *rows_of(const json_t *document) {
@@ -58,7 +60,8 @@ static const struct column columns[] = {
     {0},
 };
 
-/* Prints the heading and a line for each service in this state that has a reason. */
+/* Prints a line for each service that is in `state` and has a reason (`why`). The heading is
+ * printed before the first such line. */
 static void print_reasons(const json_t *document, const char *state, const char *heading,
                           FILE *out) {
     for (size_t i = 0; i < json_array_size(rows_of(document)); i++) {
@@ -116,8 +119,10 @@ static int ask_for_plan(struct session *session, json_t **ret_document) {
     return answer_finish(&answer);
 }
 
-/* The hash makes the leader refuse anything but the plan that the user has seen. A refusal doesn't
- * hold up the other services. */
+/* Asks the leader to adopt the service in `row`. The request carries the plan's hash, so the leader
+ * refuses it if the plan differs from the one that the user saw. A refusal is recorded in the row
+ * and returns EXIT_DONE, so that the other services are still adopted. Only a request that gets no
+ * answer from the group returns a failure. */
 static int begin_adoption(struct session *session, json_t *row) {
     Noctua__MoveRequest move = NOCTUA__MOVE_REQUEST__INIT;
     move.kind = NOCTUA__MOVE_REQUEST__KIND__ADOPT;
@@ -139,7 +144,8 @@ static int begin_adoption(struct session *session, json_t *row) {
     return is_lost ? status : EXIT_DONE;
 }
 
-/* Updates an open adoption from the leader's rows. Returns whether its state has changed. */
+/* Updates the row of an unfinished adoption from the matching row in the leader's answer
+ * (`progress`). Returns true if the row's state has changed. */
 static bool take_progress(json_t *row, const json_t *progress) {
     const json_t *now = NULL;
     for (size_t i = 0; i < json_array_size(progress); i++) {
@@ -159,6 +165,8 @@ static bool take_progress(json_t *row, const json_t *progress) {
     return has_changed;
 }
 
+/* Polls the leader and updates the document until the adoptions have ended, or until the time limit
+ * of --wait has passed. Returns an exit code. */
 static int follow(struct session *session, json_t *document) {
     const struct options *options = session->options;
     uint64_t began_ms = clock_boottime_ms(&clock_system), changed_ms = began_ms;
@@ -239,7 +247,9 @@ int run_adopt_all(const struct options *options) {
         return complain_with(EXIT_USAGE, "adopt takes --to, --skip and --plan-hash with a SERVICE. "
                                          "With --all, it finds each service's region");
     }
-    own.id = NULL; /* the group's state shows what an earlier run began */
+    /* A repeated command needs no request ID, because the group's state shows which adoptions an
+     * earlier run began. */
+    own.id = NULL;
     int status = ask_for_plan(&session, &document);
     status = status == EXIT_DONE ? confirm_and_adopt(&session, document) : status;
     json_decref(document);

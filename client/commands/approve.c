@@ -11,7 +11,8 @@
 #include "core/limits.h"
 #include "views/views.h"
 
-/* An approval overrules a rejection, so none is sent on the basis of an older `status`. */
+/* The maximum age of the `status` on which an approval is based. An approval overrules a rejection,
+ * so an older `status` could make us overrule a rejection that we haven't seen. */
 #define STATUS_FRESH_MS 1000
 #define NAMES_SIZE (SERVICE_MAX * (NAME_SIZE + 2))
 
@@ -31,7 +32,8 @@ static json_t *find_row(const json_t *rows, const char *key, const char *value) 
     return NULL;
 }
 
-/* A leader with version 0.4.0 doesn't list the failovers that wait, but its table has them. */
+/* Builds the list `approvals` from the table of services in `status`. This is for a leader that
+ * runs version 0.4.0, whose `status` has no such list. */
 static json_t *approvals_in_table(const json_t *status, const char *region) {
     json_t *rows = json_array();
     size_t i;
@@ -58,7 +60,8 @@ static json_t *ask_status(struct session *session, int *ret_result) {
     return status;
 }
 
-/* Returns the rows {name, to, epoch, lag_ms, may_not} of the services that wait, or NULL. */
+/* Returns the rows {name, to, epoch, lag_ms, may_not} of the services that wait for approval to
+ * leave `region`, or NULL if `status` lists none. */
 static json_t *waiting_in(const json_t *status, const char *region) {
     return json_object_get(find_row(json_object_get(status, "approvals"), "region", region),
                            "services");
@@ -68,9 +71,10 @@ static bool is_forbidden(const json_t *row) {
     return field_text(row, "may_not")[0] != '\0';
 }
 
-/* Returns the command's document: {region, services [{name, to, epoch, lag_ms, may_not, result,
- * message}], left_out [name]}. `result` is one of waits, approved, moved, changed, refused and
- * unknown. `left_out` has the other services that need a person because of the region. */
+/* Builds the command's output document: {region, services [{name, to, epoch, lag_ms, may_not,
+ * result, message}], left_out [name]}. `result` is "waits", "approved", "moved", "changed",
+ * "refused" or "unknown". `left_out` lists the services that need urgent attention because of the
+ * region, but have no failover that waits for approval. */
 static json_t *list_services(const json_t *status, const char *region) {
     json_t *services = json_array();
     json_t *left_out = json_array();
@@ -161,8 +165,9 @@ static void set_result(const struct options *options, json_t *row, const char *r
     }
 }
 
-/* Approves the move in `row`, which the user has seen, if the newer `status` still proposes it. An
- * approval would otherwise overrule a colleague who has just rejected it. Returns an exit code. */
+/* Approves the move in `row`, which the user has confirmed, but only if the more recent `status`
+ * still proposes the same move. Without that check, the approval could overrule a colleague who has
+ * just rejected the move. Returns an exit code. */
 static int approve(struct session *session, json_t *row, const json_t *status) {
     const struct options *options = session->options;
     const char *name = field_text(row, "name");
@@ -198,14 +203,16 @@ static int approve(struct session *session, json_t *row, const json_t *status) {
     return answer_finish(&answer);
 }
 
-/* The newest `status`, and whether the group still answers. */
+/* What approve_all carries from one service to the next: the latest `status`, and whether the group
+ * still answers. */
 struct approving {
     json_t *status;
     uint64_t asked_ms;
     int silence; /* the exit code of the request that wasn't answered, or EXIT_DONE */
 };
 
-/* Returns an exit code. */
+/* Approves one service, after fetching `status` again if the last one is too old. Sends nothing
+ * once a request has gone unanswered. Returns an exit code. */
 static int approve_next(struct session *session, struct approving *approving, json_t *row) {
     uint64_t now_ms = clock_boottime_ms(&clock_system);
     if (is_forbidden(row)) {
@@ -225,8 +232,9 @@ static int approve_next(struct session *session, struct approving *approving, js
     return code;
 }
 
-/* Approves the document's services. A refusal doesn't hold up the others, but a group that doesn't
- * answer ends the command. Returns the exit code of the last failure. */
+/* Approves each service in the document. If one approval is refused, the others are still sent. If
+ * the group stops answering, no more are sent. Returns the exit code of the last failure, or
+ * EXIT_DONE. */
 static int approve_all(struct session *session, const json_t *document) {
     const json_t *rows = json_object_get(document, "services");
     struct approving approving = {.silence = EXIT_DONE};
@@ -280,7 +288,9 @@ int run_approve_from(const struct options *options) {
     struct options own = *options;
     struct session session = {.options = &own};
     int result = EXIT_INTERNAL;
-    own.id = NULL; /* the group's status shows what an earlier run approved */
+    /* A repeated command needs no request ID, because the group's status shows which moves an
+     * earlier run approved. */
+    own.id = NULL;
     json_t *status = ask_status(&session, &result);
     if (result == EXIT_DONE) {
         result = check_region(status, options->from);

@@ -1,5 +1,5 @@
-/* `noctuactl backup`: fetches the file of a backup from the leader, part by part, and checks it.
- * Nothing is written before the whole file is here, so a failure leaves an earlier backup alone. */
+/* `noctuactl backup` downloads a backup file from the leader in parts, and verifies it. Nothing is
+ * written until the whole file has arrived, so a failure can't damage an earlier backup. */
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdlib.h>
@@ -15,12 +15,14 @@
 #include "codec/backup_codec.h"
 #include "commands.h"
 
-#define TRIES 3 /* a new leader doesn't have the file that its predecessor began to send */
+/* How often the download may be started. It must start over after a change of leader, because the
+ * new leader doesn't have the file that the old leader was sending. */
+#define TRIES 3
 
 /* --- fetching --- */
 
 static int complain_of_answer(const struct answer *answer) {
-    if (answer->reply == NULL) { /* session_ask has printed why */
+    if (answer->reply == NULL) { /* session_ask has already printed the reason */
         return answer->status != EXIT_UNREACHABLE
                    ? answer->status
                    : complain_with(answer->status,
@@ -66,8 +68,9 @@ static int fetch(struct session *session, struct buffer *file) {
 
 /* --- writing --- */
 
-/* A mistyped name must not cost a spec, a key, or the backup of another group. A damaged backup may
- * be replaced, and so may an empty file, such as mktemp makes. */
+/* Checks that the file at `path`, if there is one, may be overwritten. A mistyped file name must
+ * not destroy a spec, a key, or another group's backup. A backup of this group, a damaged backup,
+ * and an empty file (such as mktemp creates) may be overwritten. */
 static enum error_code check_replaceable(const char *path, const char *cluster,
                                          struct error *error) {
     struct stat status;
@@ -101,7 +104,7 @@ static enum error_code check_replaceable(const char *path, const char *cluster,
 static enum error_code save(const char *path, const struct buffer *file, const char *cluster,
                             struct error *error) {
     char directory[PATH_MAX], name[PATH_MAX];
-    /* A symbolic link stays, and the file that it names is replaced. */
+    /* If the path is a symbolic link, keep the link and replace the file that it points to. */
     if (realpath(path, name) == NULL && !TEXT_COPY(name, path)) {
         return error_set(error, ERROR_INVALID, "%.100s...: too long a path", path);
     }
@@ -129,7 +132,8 @@ static int deliver(const struct options *options, const struct buffer *file, boo
                                  ? "memory is short"
                                  : "the backup arrived damaged: repeat the command");
     }
-    if (is_piped) { /* streams_finish reports a failed write */
+    if (is_piped) {
+        /* If this write fails, streams_finish reports the error when the program ends. */
         (void)fwrite(file->data, 1, file->size_bytes, stdout);
         return EXIT_DONE;
     }

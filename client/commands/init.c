@@ -1,7 +1,8 @@
-/* `noctuactl init` writes all files of a new group, into two new directories: one with the CA, the
- * nodes' files and a spec, and one with the admin's settings (settings.h). Both are filled under
- * temporary names and renamed at the end, so a run that fails leaves nothing in a second run's way.
- */
+/* `noctuactl init` writes all files of a new group into two new directories. One holds the CA, the
+ * nodes' files and a spec, and the other holds the admin's settings (cli/settings.h). Both are
+ * filled under temporary names and renamed at the end, so a failed run leaves nothing behind that
+ * would block a second run. */
+#include <assert.h>
 #include <errno.h>
 #include <pwd.h>
 #include <signal.h>
@@ -22,7 +23,8 @@
 
 #define SECRET_MAX_BYTES (32 * 1024)
 
-/* A directory that appears whole, or not at all. */
+/* A directory that is filled under a temporary name and then renamed, so that it appears either
+ * complete or not at all. */
 struct new_directory {
     char path[PATH_MAX];
     char draft[PATH_MAX]; /* its temporary name, or "" while there is none */
@@ -30,7 +32,9 @@ struct new_directory {
 
 struct init {
     struct init_group group;
-    struct bundle bundle; /* the secrets stay; the rest is each node's in turn */
+    /* The bundle of the node that is being written. Its secrets are the same for all nodes. Its
+     * configuration and TLS files are replaced for each node. */
+    struct bundle bundle;
     struct new_directory out, settings;
     char pki_path[PATH_MAX];
     struct pki pki;
@@ -46,6 +50,7 @@ static void forget_text(const char *text) {
 /* --- before anything is written --- */
 
 static enum error_code read_secret(const char *path, struct bundle *bundle, struct error *error) {
+    assert(bundle->secret_count < BUNDLE_SECRET_MAX);
     const char *name = strrchr(path, '/') != NULL ? strrchr(path, '/') + 1 : path;
     char *text = NULL;
     size_t size_bytes = 0;
@@ -97,7 +102,9 @@ static enum error_code choose_places(const struct options *options, struct init 
     return code != ERROR_OK ? code : check_absent(out, "name a new directory with --out", error);
 }
 
-/* The history records the admin's name with each command, so it is the user's login if possible. */
+/* Chooses the name for the admin's certificate: the user's login if that is a valid name, and
+ * otherwise "admin". The login is preferred because the group's history records this name with each
+ * command. */
 static void choose_admin(struct init *init) {
     const struct passwd *user = getpwuid(geteuid());
     bool fits = user != NULL && text_is_name(user->pw_name, NAME_SIZE - 1);
@@ -106,8 +113,8 @@ static void choose_admin(struct init *init) {
 
 /* --- writing --- */
 
-/* Makes the directory's missing parents, and its draft. The draft's name begins with a dot, so it
- * is no group's name. */
+/* Creates any missing parent directories, and then the temporary directory (`draft`). The temporary
+ * name begins with a dot, so it can't be mistaken for the name of a saved group. */
 static enum error_code begin_directory(struct new_directory *directory, struct error *error) {
     char draft[PATH_MAX] = "";
     int parent_length = 0;
@@ -129,16 +136,19 @@ static enum error_code begin_directory(struct new_directory *directory, struct e
     return ERROR_OK;
 }
 
-/* rename(2) replaces no file, and no directory that holds something. */
+/* Gives the temporary directory its final name. This can't overwrite any data, because rename(2)
+ * fails if the new name is a file or a directory that isn't empty. */
 static enum error_code publish_directory(const struct new_directory *directory,
                                          struct error *error) {
+    assert(directory->draft[0] != '\0');
     return rename(directory->draft, directory->path) == 0
                ? ERROR_OK
                : error_set(error, ERROR_IO, "can't make directory %.180s: %s", directory->path,
                            strerror(errno));
 }
 
-/* Writes the file NAME + ENDING, and forgets the text. */
+/* Writes `text` to the file NAME + ENDING in the temporary directory. Then wipes and empties the
+ * buffer, which may hold secrets. */
 static enum error_code save(const struct new_directory *directory, const char *name,
                             const char *ending, mode_t mode, struct buffer *text,
                             struct error *error) {
@@ -153,7 +163,8 @@ static enum error_code save(const struct new_directory *directory, const char *n
     return code;
 }
 
-/* Issues the node's certificate into init->bundle. */
+/* Issues the node's certificate, and loads its TLS files into init->bundle.tls. The caller frees
+ * their texts, also after a failure. */
 static enum error_code issue_node(struct init *init, const struct init_node *node,
                                   struct error *error) {
     char directory[PATH_MAX];
@@ -176,7 +187,8 @@ static enum error_code issue_node(struct init *init, const struct init_node *nod
     return code;
 }
 
-/* Parses the bundle as the node will, so that nobody carries an unusable one to a machine. */
+/* Checks the bundle with the parser that `noctuad install` uses, so that an unusable bundle is
+ * noticed before anybody copies it to a machine. */
 static enum error_code check_bundle(const struct bundle *bundle, struct error *error) {
     struct buffer text;
     struct yaml_tree tree = {NULL, NULL};
@@ -260,7 +272,9 @@ static enum error_code write_drafts(struct init *init, struct error *error) {
     return code != ERROR_OK ? code : write_settings(init, error);
 }
 
-/* The work takes a moment, so a signal such as ^C waits for its end. */
+/* Writes both directories and gives them their final names, or removes them after a failure.
+ * Signals are blocked meanwhile, so that Ctrl-C can't leave temporary directories behind. The work
+ * is short, so the delay doesn't matter. */
 static enum error_code write_all(struct init *init, struct error *error) {
     sigset_t all, before;
     (void)sigfillset(&all);
@@ -314,7 +328,8 @@ static void append_node_commands(const struct init *init, const struct init_node
                          node->address.host);
 }
 
-/* Whether a command without options would now reach the new group. */
+/* Returns true if noctuactl would now choose the new group's settings without being given --group
+ * or any other option. */
 static bool is_found_by_itself(const struct init *init) {
     static struct settings settings;
     struct options bare = {.group = NULL};

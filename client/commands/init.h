@@ -1,5 +1,6 @@
-/* `noctuactl init`: what its files share. init_group.c finds out which group the user wants,
- * init_texts.c writes the texts for that group, and init.c puts them on the disk. */
+/* Declarations shared by the source files of `noctuactl init`. init_group.c finds out which group
+ * the user wants, init_texts.c generates the contents of the group's files, and init.c writes them
+ * to disk. */
 #ifndef CLIENT_INIT_H
 #define CLIENT_INIT_H
 
@@ -19,30 +20,34 @@ struct init_group {
     char cluster[NAME_SIZE];
     struct init_node nodes[NODE_MAX];
     uint32_t node_count;
-    const char *regions[NODE_MAX]; /* each once, in the nodes' order: home, standby, witnesses */
+    /* The nodes' regions without duplicates, in the order of the nodes. The first is the home
+     * region, the second is the standby, and the others are witnesses. */
+    const char *regions[NODE_MAX];
     uint32_t region_count;
     struct config_address control[CONFIG_CONTROL_MAX];
     uint32_t control_count;
     const char *image; /* NULL unless the nodes run in Kubernetes */
 };
 
-/* Fills and checks the group from the command line. On a terminal, it asks for what is missing. */
+/* Fills in `group` from the command line, and validates it. If standard input is a terminal,
+ * prompts for whatever is missing. */
 enum error_code init_group_read(const struct options *options, struct init_group *group,
                                 struct error *error);
-/* Writes "HOST:PORT", with the port raised by `offset`. Returns `text`. */
+/* Formats the address as "HOST:PORT", with `offset` added to the port. Returns `text`. */
 const char *init_address_text(const struct config_address *address, unsigned offset,
                               char text[INIT_ADDRESS_SIZE]);
 #define INIT_ADDRESS(address, offset)                                                              \
     init_address_text((address), (offset), (char[INIT_ADDRESS_SIZE]){""})
 bool init_is_loopback(const struct config_address *address);
 
-/* Each of these appends the text of one file. */
+/* Each of the following functions appends the contents of one generated file to `out`. */
 void init_write_config(const struct init_group *group, const struct init_node *node,
                        struct buffer *out);
 void init_write_values(const struct init_group *group, const struct init_node *node,
                        const struct bundle *bundle, struct buffer *out);
 void init_write_secrets(const struct bundle *bundle, struct buffer *out);
-/* `key_name` is the secret that the comments suggest as a name server's key. */
+/* `key_name` is the name of a secret. A commented-out line of the generated spec suggests that
+ * secret as the key for the user's own name server. */
 void init_write_spec(const struct init_group *group, const char *key_name, struct buffer *out);
 
 #endif

@@ -1,5 +1,6 @@
-/* Finds out which group `noctuactl init` is to make: from its options, or by asking. It refuses a
- * group that couldn't start, or couldn't fail over. */
+/* Builds the description of the group that `noctuactl init` creates, from the command's options or
+ * by prompting the user. A group that couldn't start, or couldn't fail over, is refused. */
+#include <assert.h>
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <stdio.h>
@@ -31,8 +32,9 @@ static enum error_code take_name(const char *what, const char *text, char ret[NA
     return ERROR_OK;
 }
 
-/* Gives the host its usual spelling, so that two spellings of one host are equal. Returns false if
- * it is neither a numeric address nor a DNS name. */
+/* Rewrites the host in canonical form (lower case, or as inet_ntop prints an address), so that
+ * different spellings of one host compare equal. Returns false if the host is neither an IP address
+ * nor a DNS name. */
 static bool normalize_host(char host[CONFIG_HOST_SIZE]) {
     unsigned char binary[sizeof(struct in6_addr)];
     int family = strchr(host, ':') != NULL ? AF_INET6 : AF_INET;
@@ -45,10 +47,11 @@ static bool normalize_host(char host[CONFIG_HOST_SIZE]) {
     size_t length = strlen(host);
     return length <= DNS_NAME_MAX_BYTES && isalnum((unsigned char)host[0]) &&
            strspn(host, LOWER_AND_DIGITS "-._") == length && strstr(host, "..") == NULL &&
-           strspn(host, "0123456789.") < length; /* that would be a mistyped address */
+           strspn(host, "0123456789.") < length; /* only digits and dots: a mistyped IP address */
 }
 
-/* Takes HOST or HOST:PORT. An IPv6 address needs brackets only before a port. */
+/* Parses HOST or HOST:PORT. The port defaults to `usual_port`. An IPv6 address needs brackets only
+ * if a port follows it. */
 static enum error_code take_address(const char *text, uint16_t usual_port,
                                     struct config_address *ret, struct error *error) {
     struct config_address address = {.host = ""};
@@ -80,6 +83,7 @@ static enum error_code take_address(const char *text, uint16_t usual_port,
 
 const char *init_address_text(const struct config_address *address, unsigned offset,
                               char text[INIT_ADDRESS_SIZE]) {
+    assert(offset < INIT_PORT_COUNT);
     bool is_ipv6 = strchr(address->host, ':') != NULL;
     (void)snprintf(text, INIT_ADDRESS_SIZE, "%s%s%s:%u", is_ipv6 ? "[" : "", address->host,
                    is_ipv6 ? "]" : "", (uint16_t)(address->port + offset));
@@ -90,10 +94,11 @@ bool init_is_loopback(const struct config_address *address) {
     return host_is_loopback(address->host) || text_equal(address->host, "::1");
 }
 
-/* --- nodes. Each of these fills one field of the group's next node. --- */
+/* --- nodes: the take_node_* functions each set one field of the node that is being added --- */
 
 static enum error_code take_node_name(struct init_group *group, const char *text,
                                       struct error *error) {
+    assert(group->node_count < NODE_MAX);
     for (uint32_t i = 0; i < group->node_count; i++) {
         if (text_equal(group->nodes[i].name, text)) {
             return error_set(error, ERROR_INVALID, "two nodes have the name %s", text);
@@ -171,6 +176,7 @@ static enum error_code take_cluster(struct init_group *group, const char *text,
 
 /* --- the group as a whole --- */
 
+/* Returns how many of the group's first `end` nodes are in the region. */
 static uint32_t count_nodes_in(const struct init_group *group, const char *region, uint32_t end) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < end; i++) {
@@ -179,7 +185,8 @@ static uint32_t count_nodes_in(const struct init_group *group, const char *regio
     return count;
 }
 
-/* Lists the regions, and checks that the group survives the loss of each. */
+/* Fills in group->regions, and checks that the group can still decide after the loss of any one
+ * region. */
 static enum error_code check_regions(struct init_group *group, struct error *error) {
     group->region_count = 0;
     for (uint32_t i = 0; i < group->node_count; i++) {
@@ -208,9 +215,11 @@ static enum error_code check_regions(struct init_group *group, struct error *err
     return ERROR_OK;
 }
 
-/* For a group in AWS's standard partition, chooses STS in two regions that have no node. */
+/* Chooses the default control hosts: the endpoints of AWS STS in two regions where the group has no
+ * node. Chooses none unless all of the group's regions are in AWS's standard partition. */
 static void choose_control(struct init_group *group) {
-    /* Every account has these regions. There are enough for a group that uses nine of them. */
+    /* These regions are enabled in every AWS account. The list is long enough to leave two regions
+     * even if every node is in a different one of them. */
     static const char *const regions[NODE_MAX + CONTROL_DEFAULT_COUNT] = {
         "eu-central-1", "ca-central-1", "us-east-2",  "eu-west-2", "ap-northeast-1", "eu-north-1",
         "us-west-1",    "eu-west-3",    "ap-south-1", "sa-east-1", "ap-southeast-2"};
@@ -220,6 +229,7 @@ static void choose_control(struct init_group *group) {
         }
     }
     for (size_t i = 0; group->control_count < CONTROL_DEFAULT_COUNT; i++) {
+        assert(i < ARRAY_LENGTH(regions));
         if (count_nodes_in(group, regions[i], group->node_count) == 0) {
             struct config_address *address = &group->control[group->control_count++];
             (void)TEXT_APPEND(address->host, "sts.%s.amazonaws.com", regions[i]);
@@ -268,7 +278,8 @@ static enum error_code check_image(const char *image, struct error *error) {
 
 typedef enum error_code take_function(struct init_group *, const char *, struct error *);
 
-/* Returns the answer without the blanks around it, or NULL at the end of the input. */
+/* Prompts with `question`, and returns the answer without leading and trailing white space. Returns
+ * NULL at the end of the input. */
 static const char *read_answer(const char *question, char line[ANSWER_SIZE]) {
     (void)fprintf(stderr, "%s: ", question);
     if (fgets(line, ANSWER_SIZE, stdin) == NULL) {
@@ -277,7 +288,8 @@ static const char *read_answer(const char *question, char line[ANSWER_SIZE]) {
     }
     size_t length = strlen(line);
     for (int next = strchr(line, '\n') == NULL ? 0 : EOF; next != '\n' && next != EOF;) {
-        next = getchar(); /* the rest of a long line must not answer the next question */
+        /* Discard the rest of an overlong line, or it would be read as the next answer. */
+        next = getchar();
     }
     while (length > 0 && isspace((unsigned char)line[length - 1])) {
         line[--length] = '\0';
@@ -289,7 +301,8 @@ static enum error_code tell_of_end(struct error *error) {
     return error_set(error, ERROR_INVALID, "the input ended, and nothing was written");
 }
 
-/* Repeats the question until `take` accepts the answer. An empty answer means `usual`. */
+/* Repeats the question until `take` accepts the answer. An empty answer stands for the default,
+ * `usual`. */
 static enum error_code ask(const char *question, const char *usual, take_function *take,
                            struct init_group *group, struct error *error) {
     for (;;) {

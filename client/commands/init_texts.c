@@ -1,5 +1,7 @@
-/* The texts that `noctuactl init` writes: a node's configuration, its Helm values and Secrets, and
- * a first spec. People edit them later, so their comments say what to write. */
+/* Generates the contents of the files that `noctuactl init` writes: a node's configuration, its
+ * Helm values and Kubernetes Secrets, and an initial spec. Users edit these files later, so the
+ * files contain comments that say what to fill in. */
+#include <assert.h>
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
@@ -10,7 +12,8 @@
 #define WORD_SIZE (NAME_SIZE + 2)
 #define WORD(name) yaml_word((name), (char[WORD_SIZE]){""})
 
-/* Quotes a name that Helm or an editor would take for a number, a date, a truth value or null. */
+/* Returns the name as a YAML scalar. The name is quoted if Helm or an editor could otherwise read
+ * it as a number, a date, a boolean or null. */
 static const char *yaml_word(const char *name, char text[WORD_SIZE]) {
     static const char *const special[] = {"y",   "n",    "yes",   "no",  "on",
                                           "off", "true", "false", "null"};
@@ -22,8 +25,9 @@ static const char *yaml_word(const char *name, char text[WORD_SIZE]) {
     return text;
 }
 
-/* Writes `listen` unless the defaults suit the node's address. A node listens on all addresses of
- * its machine, because the address that its peers know may be translated on the way. */
+/* Writes the key `listen`, unless its defaults already suit the node's address. Except on loopback,
+ * the node listens for peers and operators on all of its machine's addresses, because with NAT the
+ * address that its peers use may not be a local one. */
 static void write_listen(const struct config_address *address, struct buffer *out) {
     struct config_address own = *address;
     struct config_address http = {"127.0.0.1", address->port};
@@ -71,6 +75,7 @@ void init_write_config(const struct init_group *group, const struct init_node *n
 
 void init_write_values(const struct init_group *group, const struct init_node *node,
                        const struct bundle *bundle, struct buffer *out) {
+    assert(group->image != NULL);
     buffer_append_format(out, "# Values of the chart deploy/helm/noctua for the node %s.\n",
                          node->name);
     buffer_append_text(out, "image:\n  repository: \"");
@@ -107,6 +112,7 @@ void init_write_secrets(const struct bundle *bundle, struct buffer *out) {
 
 static void write_service(const struct init_group *group, const char *key_name,
                           struct buffer *out) {
+    assert(group->region_count >= 3); /* home, standby and witness */
     const char *home = WORD(group->regions[0]);
     const char *standby = WORD(group->regions[1]);
     buffer_append_format(

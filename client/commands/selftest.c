@@ -1,5 +1,6 @@
-/* `selftest`: shows what the leader will create in the zone, asks for confirmation, begins the test
- * and polls until its report is there. The leader finishes a test even if this program ends. */
+/* `noctuactl selftest` shows which records the leader will create in the zone, asks for
+ * confirmation, starts the test, and polls until the report is ready. The leader finishes the test
+ * even if this program exits. */
 #include <unistd.h>
 
 #include "base/entropy.h"
@@ -42,7 +43,8 @@ static void view_test_report(const json_t *report, FILE *out) {
     table_show(table, out);
 }
 
-/* The notes name the zone and quote the provider, so they are no part of the report. */
+/* Prints the report. Its notes are printed separately, as error messages. They name the zone and
+ * quote the DNS provider, and the report must be safe to paste into a public bug report. */
 static void show_report(const struct options *options, const struct answer *answer) {
     const json_t *notes = json_object_get(answer->document, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
@@ -52,8 +54,9 @@ static void show_report(const struct options *options, const struct answer *answ
     answer_show(options, answer, view_test_report);
 }
 
-/* A node that is too old to know the request answers NOT_SUPPORTED as an internal error. That node
- * may be the one that was asked, or the leader behind it. */
+/* Sends the request to the leader. A node that is too old to know the request answers
+ * NOT_SUPPORTED, with the exit code of an internal error. This function turns that answer into
+ * advice to upgrade. The old node may be either the one that we contacted or the leader. */
 static struct answer ask_leader(struct session *session, Noctua__SelftestRequest *request) {
     struct answer answer = session_ask(session, &request->base, ASK_NEXT_COMMAND);
     if (answer.reply != NULL && answer.status == EXIT_INTERNAL &&
@@ -105,7 +108,8 @@ int run_selftest(const struct options *options) {
         answer_show(options, &plan, view_test_plan);
     } else {
         view_test_plan(plan.document, output_for_words(options));
-        /* The test keeps the names that were shown, even if the spec changes meanwhile. */
+        /* Send back the domain of the plan, so that the test uses the record names that the user
+         * saw even if the spec changes in the meantime. */
         request.domain = request_text(field_text(plan.document, "domain"));
         bool goes = options->yes || ask_to_type(options, "yes", "begin");
         plan.status = goes ? follow_test(&session, &request) : EXIT_CANCELLED;

@@ -1,8 +1,9 @@
-/* `noctuactl nodes prepare-stop`: waits until a node can be stopped without harm to the group.
+/* `noctuactl nodes prepare-stop` waits until a node can be stopped without harm to the group.
  *
- * The documents show only the leader's links. If the leader itself stopped, the other nodes would
- * need links to each other, which may be down. So the command first makes another node lead, and
- * then judges by that node's links. */
+ * The leader's answers only show its own links to the other nodes. If the node to be stopped is the
+ * leader, the remaining nodes will need their links to each other, and those may be down. So the
+ * command first transfers the leadership to another node, and then checks the new leader's
+ * links. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -13,11 +14,12 @@
 
 #define WAIT_DEFAULT_MS 300000
 #define LOOK_EVERY_MS 250
-/* Nothing must be in the way for this long. The leader counts a report as on time for 2 s, so every
- * other voter has then reported since the command began. */
+/* The node is safe to stop only after no obstacle has been found for this long. The leader
+ * considers a node's report current for 2 s, so after this time every other voter must have sent a
+ * report since the command began. */
 #define STEADY_MS 3000
-/* A node's last report may be 2 s old, so it is compared with the leader's log of this many looks
- * ago. */
+/* A node's last report may be 2 s old. So the log index in that report is compared with the index
+ * that the leader had this many polls ago, and not with the leader's current index. */
 #define LOOKS_KEPT 9
 #define TOLD_MAX 64
 
@@ -27,7 +29,8 @@ struct stop_wait {
     struct connection *connection;
     int failure; /* the exit code of a failure that ends the wait, or EXIT_DONE */
     char leader[64];
-    uint64_t applied_indexes[LOOKS_KEPT]; /* a ring: the leader's index at the last looks */
+    /* A ring buffer with the leader's applied log index at each of the latest polls. */
+    uint64_t applied_indexes[LOOKS_KEPT];
     uint64_t look_count;
     struct {
         enum stop_cause cause;
@@ -36,8 +39,9 @@ struct stop_wait {
     uint32_t told_count;
 };
 
-/* Sends a request to the leader, and returns whether it succeeded. `ret_document` may be NULL. A
- * failure is described in `why`. It is printed only if it ends the wait. */
+/* Sends a request to the leader, and returns true if it succeeded. `ret_document` may be NULL. On
+ * failure, the reason is stored in `why`. If the user lacks permission, the reason is also printed
+ * and wait->failure is set, which ends the wait. */
 static bool ask_leader(struct stop_wait *wait, Noctua__Request *request, json_t **ret_document,
                        char why[GUESS_SIZE]) {
     bool is_command = request->body_case != NOCTUA__REQUEST__BODY_QUERY;
@@ -51,7 +55,8 @@ static bool ask_leader(struct stop_wait *wait, Noctua__Request *request, json_t 
         wait->failure = error.code == ERROR_DENIED ? complain(&error) : EXIT_DONE;
         return false;
     }
-    /* The first release doesn't know the question `runs`. It has no runs, so that is no failure. */
+    /* A leader that runs the first release doesn't support the query `runs`. Such a leader has no
+     * runs either, so treat its NOT_SUPPORTED as an empty answer. */
     int status = text_equal(reply->error_code, "NOT_SUPPORTED") && !is_command
                      ? EXIT_DONE
                      : (int)reply->exit_code;
@@ -84,7 +89,8 @@ static bool hand_over(struct stop_wait *wait, char why[GUESS_SIZE]) {
     return ask_leader(wait, &request, NULL, why);
 }
 
-/* Notes the leader's index, and returns the one of LOOKS_KEPT looks ago, or else of the first. */
+/* Records the leader's applied index, and returns the index that was recorded LOOKS_KEPT polls ago.
+ * If there haven't been that many polls yet, returns the index of the first poll. */
 static uint64_t remember_index(struct stop_wait *wait, uint64_t applied_index) {
     for (uint32_t i = 0; wait->look_count == 0 && i < LOOKS_KEPT; i++) {
         wait->applied_indexes[i] = applied_index;

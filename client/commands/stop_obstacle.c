@@ -1,4 +1,4 @@
-/* What stands in the way of stopping a node (see stop_obstacle.h). */
+/* Finds the reasons why a node can't be stopped now (see stop_obstacle.h). */
 #include "stop_obstacle.h"
 
 #include <inttypes.h>
@@ -9,7 +9,7 @@
 #include "core/limits.h"
 #include "views/render.h"
 
-#define VOTERS_LEAST 3 /* a smaller group needs all of its nodes */
+#define VOTERS_LEAST 3 /* a smaller group loses its quorum when any voter stops */
 
 __attribute__((format(printf, 3, 4))) static struct stop_obstacle
 obstacle(enum stop_cause cause, const char *subject, const char *format, ...) {
@@ -32,7 +32,8 @@ static bool votes(const json_t *row) {
     return !has(row, "role", "joining") && !has(row, "role", "not added");
 }
 
-/* Finds what waiting can't change. `own` is the row of `node`, or NULL. */
+/* Checks for the obstacles that waiting can't remove: the node is unknown, or the group has too few
+ * voters. `own` is the entry of `node` in `rows`, or NULL. */
 static struct stop_obstacle check_group(const json_t *rows, const json_t *own, const char *node) {
     const char *names[NODE_MAX];
     uint32_t voters = 0;
@@ -55,11 +56,13 @@ static struct stop_obstacle check_group(const json_t *rows, const json_t *own, c
     return none;
 }
 
-/* The leader calls a node a follower for some seconds after its last report. So this also requires
- * a working link and a report that is on time. */
+/* Checks that another voter is healthy and has applied the log up to `applied_index`. The role
+ * "follower" isn't enough, because the leader still shows that role for a few seconds after a
+ * node's last report. So the voter must also have a working link and a current report. */
 static struct stop_obstacle check_voter(const json_t *row, uint64_t applied_index) {
     const char *name = field_text(row, "name");
-    if (field_true(row, "disk_is_full")) { /* the node stops when its log next grows by a segment */
+    if (field_true(row, "disk_is_full")) {
+        /* A node with a full disk stops as soon as its log needs a new segment. */
         return obstacle(STOP_DISK_FULL, name,
                         "the disk of %s is full: make room in its data directory", name);
     }
@@ -92,7 +95,8 @@ static struct stop_obstacle check_service(const json_t *row) {
     return none;
 }
 
-/* In a container, a program ends with its node. */
+/* Reports an obstacle if the run is executing a program on `node`. If the node runs in a container,
+ * stopping the node would kill that program. */
 static struct stop_obstacle check_run(const json_t *run, const char *node) {
     const json_t *step = json_array_get(json_object_get(run, "steps"), field_u64(run, "step") - 1);
     if (has(run, "phase", "running") && has(step, "node", node)) {

@@ -1,6 +1,7 @@
-/* Decides from the leader's documents whether a node can be stopped now, for
- * `noctuactl nodes prepare-stop`. It needs only JSON keys that the releases have too, because an
- * upgrade begins with their nodes. A leader without the key `disk_is_full` hides full disks. */
+/* Decides from the leader's JSON documents whether a node can be stopped now, for `noctuactl nodes
+ * prepare-stop`. The command is used during upgrades, when the leader may still run an older
+ * release, so this code requires only keys that all releases send. If the leader is too old to send
+ * `disk_is_full`, full disks go unnoticed. */
 #ifndef CLIENT_STOP_OBSTACLE_H
 #define CLIENT_STOP_OBSTACLE_H
 
@@ -9,14 +10,14 @@
 
 #include "base/guess.h"
 
-/* The leader's documents of these names. `runs` may be NULL. */
+/* The leader's answers to the queries `status`, `runs` and `nodes`. `runs` may be NULL. */
 struct stop_documents {
     json_t *status, *runs, *nodes;
 };
 
 enum stop_cause {
     STOP_SAFE,
-    /* Waiting doesn't remove the next two. */
+    /* The next two causes are permanent, so the command fails instead of waiting. */
     STOP_NO_SUCH_NODE,
     STOP_TOO_FEW_NODES,
 
@@ -27,7 +28,7 @@ enum stop_cause {
     STOP_MOVE_OPEN,
     STOP_FAILOVER_PENDING,
     STOP_PROGRAM_RUNS,
-    /* The node leads, and nothing else is in the way. */
+    /* The node is the leader, and there is no other obstacle. */
     STOP_LEADS,
     STOP_STILL_LEADS, /* the command has failed to hand the leadership over */
 };

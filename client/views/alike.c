@@ -1,6 +1,6 @@
-/* Shortens `status` for a group with many services: those of which the same is true share a line,
- * so that the ones that differ stand out. The functions merge rows in a copy of the document, and
- * view_status prints that copy. */
+/* Shortens the output of `status` for a group with many services. Services in the same situation
+ * share one line, so that the services that differ stand out. The functions here merge rows in a
+ * copy of the status document, and view_status prints that copy. */
 #include <string.h>
 
 #include "base/advice.h"
@@ -8,14 +8,16 @@
 #include "base/text.h"
 #include "views.h"
 
-#define ALIKE_MIN 3      /* so many rows become one */
-#define TABLE_ROWS_MAX 8 /* a table of at most so many services stays whole */
+#define ALIKE_MIN 3      /* rows are merged only if at least this many are alike */
+#define TABLE_ROWS_MAX 8 /* a table with at most this many services is never merged */
 
-/* A kind of row that can be merged. */
+/* Describes how to merge the rows of one array in the status document. */
 struct merging {
-    const char *list, *name; /* the keys of the array, and of a row's service */
+    /* The JSON key of the array, and the key under which each row has its service's name. */
+    const char *list, *name;
     bool (*are_alike)(const json_t *a, const json_t *b);
-    /* Changes `merged`, a copy of the row that stands for all, so that it is true of `row` too. */
+    /* Updates `merged`, the row that will be printed for a set of alike rows, so that it also
+     * covers `row`. */
     void (*take)(json_t *merged, const json_t *row);
 };
 
@@ -27,7 +29,9 @@ static bool concerns_are_alike(const json_t *a, const json_t *b) {
     return json_is_integer(json_object_get(a, "alike")) && agree(a, b, "alike");
 }
 
-/* Prefers the command for all services. Otherwise the text says that the command is for one. */
+/* Adjusts the advice of a merged concern. If there is a command that handles all services at once,
+ * the merged row advises that command. Otherwise, if the command names one service, the text says
+ * that it is only for that service. */
 static void take_concern(json_t *merged, const json_t *row) {
     const char *service = field_text(row, "service");
     const char *text = field_text(row, "text");
@@ -52,7 +56,8 @@ static bool services_are_alike(const json_t *a, const json_t *b) {
            agree(next_a, next_b, "obstacle");
 }
 
-/* The merged row has the highest epoch, the longest lag, and the outlook of the slowest service. */
+/* The merged row shows the worst case of its services: the highest epoch, the longest lag, and the
+ * longest expected time until users are served. */
 static void take_service(json_t *merged, const json_t *row) {
     static const char *const numbers[] = {"epoch", "lag_ms"};
     for (size_t i = 0; i < ARRAY_LENGTH(numbers); i++) {
@@ -66,8 +71,7 @@ static void take_service(json_t *merged, const json_t *row) {
     }
 }
 
-/* Replaces an array of the document by one in which alike rows are merged. Returns whether that
- * array is shorter. */
+/* Merges the alike rows in one array of the document. Returns true if the array became shorter. */
 static bool merge(json_t *document, const struct merging *how) {
     json_t *rows = json_object_get(document, how->list);
     json_t *merged_rows = json_array();
@@ -84,7 +88,9 @@ static bool merge(json_t *document, const struct merging *how) {
                 how->take(merged, other);
             }
         }
-        /* The group says which concern stands for the others, such as the soonest countdown. */
+        /* Print only one row of each set of alike rows. For concerns, the key `alike` has the index
+         * of the row that the group has chosen, such as the one whose countdown ends first. For
+         * other rows, take the first. */
         bool is_example = field_is_null(row, "alike") ? is_first : field_u64(row, "alike") == i;
         if (count < ALIKE_MIN) {
             (void)json_array_append(merged_rows, row);
@@ -101,7 +107,8 @@ static bool merge(json_t *document, const struct merging *how) {
     return is_shorter;
 }
 
-/* Offers each command that approves several failovers, unless the summary has it. */
+/* For each region from which several failovers wait for approval, prints the command that approves
+ * them all, unless the summary already shows that command. */
 static void offer_approvals(const json_t *document, FILE *out) {
     const char *offered = field_text(json_object_get(document, "summary_parts"), "command");
     size_t i;
@@ -135,6 +142,7 @@ void view_status_merged(const json_t *document, bool merges_table, FILE *out) {
 }
 
 void view_status_short(const json_t *document, FILE *out) {
-    /* A pipe keeps the table's row for each service, because scripts may look for it. */
+    /* Merge the table of services only on a terminal. A script that reads the output from a pipe
+     * may look for a particular service's row. */
     view_status_merged(document, screen_of(out).width > 0, out);
 }

@@ -1,4 +1,6 @@
-/* `report`, as tables or as Markdown, and the draft of a post-mortem (explain/report.h). */
+/* Prints the output of `noctuactl report`, as tables or as Markdown, and the draft of a
+ * post-mortem. explain/report.h describes the documents. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
@@ -9,16 +11,17 @@
 #include "views.h"
 
 #define LINE_SIZE 1024
-/* The first page of a post-mortem tells at most this many events. The appendix has them all. */
+/* The main text of a post-mortem mentions at most this many events. The appendix lists them all. */
 #define TOLD_EVENT_MAX 8
 
-/* Where the parts of a report go. */
+/* The stream to which a report is printed, and its format. */
 struct page {
     FILE *out;
     bool markdown;
 };
 
-/* Prints a paragraph. It may quote a user's text, but must not begin with it. */
+/* Prints a paragraph. The paragraph may contain text that a user wrote, but must not begin with
+ * such text, because Markdown gives some characters a special meaning at the start of a line. */
 __attribute__((format(printf, 2, 3))) static void say(const struct page *page, const char *format,
                                                       ...) {
     char line[LINE_SIZE];
@@ -35,8 +38,8 @@ __attribute__((format(printf, 2, 3))) static void say(const struct page *page, c
     (void)fputc('\n', page->out);
 }
 
-/* Prints the table and finishes it. A table without rows is left out, and so is its heading.
- * `heading` may be NULL. */
+/* Prints the table and frees it. If the table has no data rows, neither the table nor its heading
+ * is printed. The heading appears only in Markdown, and may be NULL. */
 static void show(const struct page *page, const char *heading, struct table table) {
     if (table.rows > 1 && page->markdown) {
         (void)fprintf(page->out, "%s%s%s\n", heading == NULL ? "" : "\n## ",
@@ -49,9 +52,9 @@ static void show(const struct page *page, const char *heading, struct table tabl
     table_finish(&table);
 }
 
-/* --- cells; each lives as long as the block around it --- */
+/* --- table cells; the string from a macro is valid until the end of the enclosing block --- */
 
-/* "2026-11-23 03:07:41" */
+/* Formats the timestamp under `key` like "2026-11-23 03:07:41". */
 static const char *cell_time(const json_t *row, const char *key, char cell[CELL_SIZE]) {
     (void)snprintf(cell, CELL_SIZE, "%.19s", field_text(row, key));
     char *separator = strchr(cell, 'T');
@@ -80,6 +83,7 @@ static const struct column service_columns[] = {
     {0},
 };
 
+/* Prints a note for each service that has no data, or whose data covers only part of the period. */
 static void say_reach(const struct page *page, const json_t *services) {
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *row = json_array_get(services, i);
@@ -119,7 +123,8 @@ static struct table table_of_objectives(const json_t *services) {
     return table;
 }
 
-/* A leader of an older version doesn't say whether an outage's end was verified. */
+/* Returns true only if the leader says explicitly that the outage's end wasn't verified. A leader
+ * with an older version omits the key `verified`. */
 static bool is_unverified(const json_t *outage) {
     return json_is_false(json_object_get(outage, "verified"));
 }
@@ -151,10 +156,12 @@ static const struct column outage_columns[] = {
     {"END", "ending", as_outage_ending},  {0},
 };
 
-/* A service has one tally of runs under each of these keys, and each tally is a row. */
+/* Under each of these keys, a service has the counts of its good, bad and missed runs. Each key
+ * becomes one row of the table. */
 static const char *const tally_keys[] = {"backups", "drills"};
 
 static const char *as_tally_key(struct cell *cell) {
+    assert(cell->index < ARRAY_LENGTH(tally_keys));
     return tally_keys[cell->index];
 }
 
@@ -246,7 +253,8 @@ struct meaning {
     const char *code, *words;
 };
 
-/* Returns the words of the first row whose code begins `code`, or NULL. */
+/* Returns the `words` of the first row whose `code` is a prefix of the argument `code`, or NULL if
+ * there is no such row. */
 static const char *find_meaning(const struct meaning *rows, const char *code) {
     while (rows->code != NULL && !text_starts_with(code, rows->code)) {
         rows++;
@@ -273,7 +281,8 @@ static const struct meaning check_results[] = {
     {0},
 };
 
-/* Returns what the step with this name does, or NULL. A name begins with its kind's word. */
+/* Returns a description of what the step with this name does, or NULL if the step's kind is
+ * unknown. A step's name begins with the name of its kind. */
 static const char *purpose_of_step(const char *name) {
     for (unsigned kind = 0; kind < STEP_KIND_COUNT; kind++) {
         if (text_starts_with(name, step_kinds[kind].word)) {
@@ -389,7 +398,8 @@ static void say_objectives(const struct page *page, const json_t *document) {
     }
 }
 
-/* Writes what an event did to the move. Returns false if the event is for the appendix only. */
+/* Writes to `words` a sentence about how the event affected the move. Returns false if this kind of
+ * event is listed only in the appendix. */
 static bool describe_event(const json_t *event, char words[LINE_SIZE]) {
     const char *kind = field_text(event, "kind");
     const char *reason = field_text(event, "detail");

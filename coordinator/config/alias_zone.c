@@ -1,3 +1,4 @@
+/* The hosted zone IDs of AWS endpoints, by DNS name (see config/alias_zone.h). */
 #include "config/alias_zone.h"
 
 #include <stdio.h>
@@ -56,7 +57,7 @@ struct suffix_zone {
     const char *suffix, *zone_id;
 };
 
-/* API Gateway in the larger regions. */
+/* The hosted zone IDs of API Gateway's regional endpoints. Only the larger regions are listed. */
 static const struct suffix_zone gateway_table[] = {
     {".execute-api.us-east-1.amazonaws.com", "Z1UJRXOUMOOFQ8"},
     {".execute-api.us-east-2.amazonaws.com", "ZOJJZC49E0EPZ"},
@@ -166,7 +167,9 @@ bool alias_target_region(const char *name, char region[NAME_SIZE]) {
                                                                                 : 0;
         size_t length = strcspn(at, ".");
         (void)snprintf(label, sizeof label, "%.*s", (int)length, at);
-        if (control_is_aws_region(label)) { /* the last such label: the owner chooses the first */
+        if (control_is_aws_region(label)) {
+            /* Keep the last label that looks like a region. The first label is chosen by the
+             * endpoint's owner, and may look like a region too. */
             is_found = text_copy(region, NAME_SIZE, label);
         }
         at += length + (at[length] == '.');

@@ -1,6 +1,7 @@
 /* Writes and parses the bundle of a node (config/bundle.h). */
 #include "config/bundle.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,13 +36,15 @@ void bundle_write_indented(const char *text, int indent, struct buffer *out) {
 
 void bundle_write_files(const struct bundle_file *files, uint32_t count, struct buffer *out) {
     for (uint32_t i = 0; i < count; i++) {
-        /* The 2 states the indentation, because the text may begin with blanks of its own. */
+        /* "|2" gives the YAML block's indentation explicitly. Otherwise spaces at the start of the
+         * file's text would be taken for indentation. */
         buffer_append_format(out, "  \"%s\": |2\n", files[i].name);
         bundle_write_indented(files[i].text, 4, out);
     }
 }
 
 void bundle_write(const struct bundle *bundle, struct buffer *out) {
+    assert(bundle->secret_count <= BUNDLE_SECRET_MAX);
     buffer_append_text(out,
                        FORMAT_KEY ": " FORMAT "\n"
                                   "# The files of one node, for `noctuad install`. Whoever has "
@@ -57,7 +60,8 @@ void bundle_write(const struct bundle *bundle, struct buffer *out) {
 
 /* --- parsing --- */
 
-/* Tells an empty text, another kind of file and a part of a bundle apart. */
+/* Cleans the text in place, and checks that it looks like a complete bundle. An empty file, a file
+ * of another kind and a truncated bundle each get their own error message. */
 static enum error_code check_frame(char *text, size_t *size_bytes, struct error *error) {
     struct text_flaw flaw;
     if (!saved_text_clean(text, size_bytes, &flaw)) {
@@ -82,7 +86,9 @@ static enum error_code check_frame(char *text, size_t *size_bytes, struct error 
     return ERROR_OK;
 }
 
-/* `first_line` is the number of the bundle's lines that precede the text of the findings. */
+/* Turns the first error among the parser's findings into `error`. The findings may be about a text
+ * inside the bundle, so `first_line`, the number of lines before that text, is added to the line
+ * number. */
 static enum error_code tell_of_finding(const struct spec_findings *findings, uint32_t first_line,
                                        struct error *error) {
     uint32_t i = 0;

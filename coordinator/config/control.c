@@ -1,4 +1,5 @@
-/* Finds the region in which a control target lies, and warns of it (see config/control.h). */
+/* Finds out in which region a control target is, and warns about badly placed targets (see
+ * config/control.h). */
 #include "config/control.h"
 
 #include <inttypes.h>
@@ -39,8 +40,9 @@ static bool next_part(const char **at, char part[NAME_SIZE]) {
     return true;
 }
 
-/* Whether the region's name is a label of the host. The name of an AWS region is so distinct that
- * it may also be a part of a label, as in "api-us-east-1.example.com". */
+/* Returns true if the region's name is one of the labels of the host name. The name of an AWS
+ * region is distinctive enough to count also as part of a label, as in
+ * "api-us-east-1.example.com". */
 static bool lies_in(const char *host, const char *region) {
     const char *ends = control_is_aws_region(region) ? ".-" : ".";
     size_t length = strlen(region);
@@ -57,8 +59,8 @@ static bool lies_in(const char *host, const char *region) {
 
 struct search {
     const struct config_address *target;
-    /* Bitmasks of the regions that have an address with the target's host, and of those whose
-     * address also has its port. */
+    /* Bitmasks of regions. `by_host` has the regions with a known address on the target's host.
+     * `by_port` has those where the address's port matches too. */
     uint32_t by_host, by_port;
 };
 
@@ -83,7 +85,8 @@ static void compare(struct search *search, const char *host, uint16_t port, uint
     }
 }
 
-/* Whether the URL's host begins like the target's. Parsing every URL for every report is slow. */
+/* A quick test of whether the URL's host begins with the target's host. It avoids parsing every URL
+ * for each of the node's reports, which would be slow. */
 static bool may_have_host(const char *url, const struct config_address *target) {
     const char *host = url + strcspn(url, "/");
     host += strspn(host, "/[");
@@ -163,8 +166,10 @@ static void compare_nodes(struct search *search, const struct node_config *confi
     }
 }
 
-/* Returns the regions that the target lies in, as bits. If several regions share its host, as on
- * one machine, the port decides. An address that they share whole lies in none of them. */
+/* Returns a bitmask of the regions in which the target is. If several regions have addresses on the
+ * target's host, as when all run on one machine, the port decides. If several regions share both
+ * host and port, the address counts for none of them. A region whose name appears in the host name
+ * always counts. */
 static uint32_t conclude(const struct search *search, const struct spec *spec) {
     uint32_t regions = __builtin_popcount(search->by_host) == 1   ? search->by_host
                        : __builtin_popcount(search->by_port) == 1 ? search->by_port
@@ -175,7 +180,7 @@ static uint32_t conclude(const struct search *search, const struct spec *spec) {
     return regions;
 }
 
-/* Returns the regions with which the target would die now, as bits. */
+/* Returns a bitmask of the regions whose failure would currently make the target unreachable. */
 static uint32_t find_regions(const struct config_address *target, const struct node_config *config,
                              const struct state *state) {
     struct search search = {.target = target};

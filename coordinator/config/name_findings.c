@@ -1,5 +1,5 @@
-/* The list of warnings about a service's DNS names, and the comparisons of names and values that
- * all who add to the list share (config/name_findings.h). */
+/* Implements the list of warnings about a service's DNS names, and the comparisons of DNS names and
+ * record values that the producers of these warnings share (see config/name_findings.h). */
 #include "config/name_findings.h"
 
 #include <arpa/inet.h>
@@ -45,7 +45,8 @@ bool name_is_within(const char *name, const char *domain) {
            (length == tail || name[length - tail - 1] == '.');
 }
 
-/* Copies the line at *at in its plainest spelling, and moves *at to the next line. */
+/* Copies the line at *at to `value` in canonical form, and advances *at to the next line. The
+ * canonical form has no prefix "dualstack.", and spells an IPv6 address as inet_ntop does. */
 static void take_value(const char **at, char value[RECORD_VALUE_SIZE]) {
     static const char prefix[] = "dualstack.";
     struct in6_addr address;

@@ -7,7 +7,7 @@
 
 #define BLANKS " \t\r\n"
 
-/* What a function makes of the range in its argument. */
+/* How a PromQL function's range argument, such as [5m], affects how long a bad sample matters. */
 enum range_use {
     RANGE_PROLONGS, /* one bad sample counts for the whole range, as in rate() */
     RANGE_IGNORED,  /* only the newest samples count */
@@ -17,7 +17,8 @@ enum range_use {
 struct scan {
     const struct check_source *source;
     const char *at;
-    /* A minus sign or a division came before, so a higher value here may lower the result. */
+    /* True once the scan has passed a minus sign or a division. From then on, a higher value of a
+     * subexpression may lower the query's result. */
     bool may_be_inverted;
 };
 
@@ -31,6 +32,8 @@ static enum range_use use_of_function(const struct scan *scan, const char *word,
         is_word(word, length, "present_over_time")) {
         return RANGE_IGNORED;
     }
+    /* With only an upper limit, min_over_time picks the healthiest sample of the range. With only a
+     * lower limit, max_over_time does. */
     bool takes_best = (is_word(word, length, "min_over_time") && scan->source->below[0] == '\0') ||
                       (is_word(word, length, "max_over_time") && scan->source->above[0] == '\0');
     return takes_best && !scan->may_be_inverted ? RANGE_SHORTENS : RANGE_PROLONGS;
@@ -64,7 +67,8 @@ static uint64_t read_duration_ms(const char *at) {
     return sum_ms;
 }
 
-/* `at` follows the opening quote. Returns the place after the closing quote, or the text's end. */
+/* Skips a string literal. `at` points just after the opening quote. Returns the position after the
+ * closing quote, or the end of the text if there is none. */
 static const char *skip_string(const char *at, char quote) {
     for (; *at != '\0' && *at != quote; at++) {
         at += *at == '\\' && quote != '`' && at[1] != '\0';
@@ -72,8 +76,9 @@ static const char *skip_string(const char *at, char quote) {
     return at + (*at == quote);
 }
 
-/* Scans the arguments of a function up to their closing parenthesis, and returns their window. The
- * length of a query limits the depth of the recursion. */
+/* Scans a function's arguments up to the closing parenthesis, and returns how long a bad sample
+ * affects the function's result, in milliseconds. The recursion is bounded by the maximum length of
+ * a query. */
 static uint64_t scan_arguments(struct scan *scan, enum range_use use) {
     enum range_use next_use = RANGE_PROLONGS;
     uint64_t inner_ms = 0;

@@ -75,7 +75,8 @@ bool task_is_crowded_out(const struct task *task, uint32_t service) {
            lowering_count >= LOWERINGS_AT_ONCE;
 }
 
-bool task_keeps_records(struct task *task, uint32_t service, const struct blob *records) {
+bool task_end_if_records_must_stay(struct task *task, uint32_t service,
+                                   const struct blob *records) {
     const struct state *state = executor_state(task->executor);
     const struct step *step = task_step(task, service);
     if (step->kind != STEP_DNS || step_is_latch(step)) {
@@ -111,7 +112,7 @@ void task_attempt(struct task *task, uint32_t service, task_send_cb send) {
      * doesn't read the zone again. That is enough, because the step's request would fail anyway if
      * the zone's records were no longer the saved ones. */
     if (step->state_before < BLOB_MAX &&
-        task_keeps_records(task, service, &blobs[step->state_before])) {
+        task_end_if_records_must_stay(task, service, &blobs[step->state_before])) {
         return;
     }
     const struct spec_zone *zone = step_zone(executor_state(task->executor), service, task->step);

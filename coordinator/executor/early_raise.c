@@ -1,7 +1,9 @@
-/* Sends and repeats the requests of early raises (see executor/early_raise.h). The requests run
- * side by side, so that one silent API holds up no other capacity. */
+/* Sends and retries the requests that scale up a standby before a failover is decided (see
+ * executor/early_raise.h). The requests run concurrently, so that an API that doesn't answer can't
+ * delay the other capacities. */
 #include "executor/early_raise.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,27 +15,33 @@
 #include "core/early_raise.h"
 #include "driver/target_of.h"
 
-/* The pause after a failed request doubles from the first of these times to the second. */
+/* The delay before a retry starts at AGAIN_FIRST_MS, and doubles after each failure up to
+ * AGAIN_LONGEST_MS. */
 #define AGAIN_FIRST_MS 1000
 #define AGAIN_LONGEST_MS 30000
-/* A request that couldn't leave within this time isn't sent. */
+/* A request is dropped if the driver can't send it within this time. */
 #define SEND_WITHIN_MS 5000
-/* The most requests that are under way at once. Moves use the same HTTP clients, so requests to a
- * silent API must leave most of HTTP_CLIENT_CALL_MAX free. */
+/* The limit on concurrent requests. Moves share the same HTTP clients, so requests that hang on an
+ * unresponsive API must leave most of a client's HTTP_CLIENT_CALL_MAX calls free. */
 #define UNDER_WAY_MAX 64
 
-/* What the leader remembers of raising one capacity in one region during one confirm window. */
+/* The leader's record of its attempts to scale up one capacity in one region, during one confirm
+ * window. */
 struct request {
     struct request *next;
     struct early_raiser *raiser;
-    uint64_t suspect_index; /* identifies the window, and so the service */
+    /* The log index of the suspicion that opened the confirm window. The index also identifies the
+     * service. */
+    uint64_t suspect_index;
     uint32_t capacity, region;
     char service[NAME_SIZE];
     char trouble[256]; /* why the last request failed; "" if it didn't */
     uint64_t pause_ms; /* the pause after the last failure */
     uint64_t due_ms;   /* when to send next; UINT64_MAX once the platform has accepted */
     bool is_busy;
-    bool is_wanted; /* the running `poll` has found that the raise is still allowed */
+    /* Set by the current pass of send_due_requests if the raise is still allowed. drop_unwanted
+     * clears it. */
+    bool is_wanted;
 };
 
 struct early_raiser {
@@ -46,6 +54,7 @@ struct early_raiser {
 static void on_sent(void *context, const struct driver_sent *sent) {
     struct request *request = context;
     const struct poller *poller = &request->raiser->poller;
+    assert(request->is_busy && request->raiser->busy_count > 0);
     request->is_busy = false;
     request->raiser->busy_count--;
     if (poller->is_closing) {

@@ -313,7 +313,7 @@ static void on_read_for_intent(void *context, const struct error *read_error,
         task_propose_refusal(task, service, cause, error.message);
         return;
     }
-    if (task_keeps_records(task, service, &fields.before)) {
+    if (task_end_if_records_must_stay(task, service, &fields.before)) {
         return;
     }
     TEST_POINT("before-intent");

@@ -48,7 +48,7 @@ static enum error_code launch_program(const struct errands *errands, const struc
 /* Starts the program, unless it is too late for that.
  *
  * If this call doesn't start the program, it reads the program's record on the disk, to learn
- * whether the program began earlier. If that read fails too, the news is left unchanged, so the
+ * whether the program began earlier. If that read fails too, errand->news is left unchanged, so the
  * next call of local_programs_run tries again. */
 static void start_program(const struct errands *errands, struct errand *errand) {
     const struct run_step *step = &errand->step;
@@ -71,9 +71,10 @@ static void start_program(const struct errands *errands, struct errand *errand) 
     }
 }
 
-/* Describes a program's result. If the program has failed, and its file has a fault, the detail
- * names the cause that `noctuactl ready` names. Such a program may also end with a status, as when
- * env doesn't find the interpreter. */
+/* Writes a description of the program's result to `detail`. If the program has failed and
+ * program_check finds a defect in its file, the description names that defect, as `noctuactl ready`
+ * does. The file is checked after a failing exit status too, because a defect can cause one: for
+ * example, `env` exits with an error if it can't find the script's interpreter. */
 static void write_detail(const struct errands *errands, const char *command,
                          const struct program_report *report, char detail[REASON_SIZE]) {
     char words[PROGRAM_WORDS_SIZE];
@@ -93,7 +94,8 @@ static void write_detail(const struct errands *errands, const char *command,
                      text_make_line(text_clean(fault.message)));
 }
 
-/* Fills in what the program's record on the disk says. */
+/* Reads the program's record from the disk, and updates what this node reports about the program
+ * (errand->news.said). */
 static void read_record(const struct errands *errands, struct errand *errand) {
     struct report_program *said = &errand->news.said;
     struct program_report report;
@@ -115,8 +117,9 @@ static void read_record(const struct errands *errands, struct errand *errand) {
     }
 }
 
-/* A program whose record can't be read counts as over. Otherwise a failing disk could delay the
- * next run of the runbook. */
+/* Checks whether an abandoned program still runs. If so, tells it again to stop. Otherwise reports
+ * it as over, with the phase RUN_STEP_UNKNOWN. A program whose record can't be read also counts as
+ * over, so that a failing disk can't delay the runbook's next run. */
 static void await_program(const struct errands *errands, struct errand *errand) {
     struct program_report seen;
     if (program_look(errands->config->data, errand->id, &seen, NULL) == ERROR_OK &&

@@ -1,7 +1,7 @@
-/* What a node does with the records of its programs. The records are in the data directory, and
- * the main loop must not wait for that disk. So local_programs.c writes down errands, each with
- * copies of all that it needs from the state, and another thread carries them out in their order.
- */
+/* Starts, stops and checks a runbook's programs outside the main loop. This work uses the programs'
+ * records in the data directory, and the main loop must not block on the disk. So local_programs.c
+ * builds a list of jobs, called errands, and another thread carries them out in order. Each errand
+ * has its own copy of the data that it needs from the state. */
 #ifndef EXECUTOR_PROGRAM_ERRANDS_H
 #define EXECUTOR_PROGRAM_ERRANDS_H
 
@@ -12,18 +12,18 @@
 #include "executor/local_programs.h"
 
 enum errand_kind {
-    ERRAND_START, /* starts the program of a run's current step, and then is an ERRAND_LOOK */
-    ERRAND_LOOK,  /* reads what has become of the program of a run's current step */
+    ERRAND_START, /* starts the program of a run's current step, then acts as ERRAND_LOOK */
+    ERRAND_LOOK,  /* reads the status of the program of a run's current step */
     ERRAND_STOP,  /* tells an abandoned program to stop */
-    ERRAND_AWAIT, /* also finds out whether the abandoned program is over */
+    ERRAND_AWAIT, /* like ERRAND_STOP, but also reports whether the program has ended */
 };
 
 struct errand {
     STAILQ_ENTRY(errand) link;
     enum errand_kind kind;
     char id[EID_SIZE];
-    /* The errand brings `news` up to date, and the main loop copies it to *news_place. With
-     * ERRAND_STOP there is no such place. */
+    /* The worker thread updates `news`, and the main loop then copies it to *news_place. For
+     * ERRAND_STOP, `news_place` is NULL. */
     struct program_news news, *news_place;
 
     /* For ERRAND_START and ERRAND_LOOK: */
@@ -31,7 +31,7 @@ struct errand {
     char command[RUN_TEXT_SIZE];
     /* For ERRAND_START, as in struct program_request: */
     char service[NAME_SIZE], from[NAME_SIZE], to[NAME_SIZE];
-    const char *move_kind; /* a constant */
+    const char *move_kind; /* a static string, so it needn't be copied */
     uint64_t epoch;
     /* Set by the main loop if the program must no longer be started. */
     atomic_bool is_withdrawn;
@@ -39,7 +39,9 @@ struct errand {
 
 struct errands {
     STAILQ_HEAD(, errand) list;
-    const struct node_config *config; /* only keys that no reload changes are read */
+    /* The worker thread may read only those settings that a reload of the configuration never
+     * changes. */
+    const struct node_config *config;
     const struct clock *clock;
     uint64_t boot;
     uint64_t records_since; /* as in struct local_programs; read from the disk if it is 0 */

@@ -1,5 +1,6 @@
-/* Takes the spec's secrets from the list that `noctuactl spec needs` prints, so that a new key with
- * a secret can't be forgotten here (secret_variables.h). */
+/* Lists the environment variables that hold secrets (see secret_variables.h). The spec's secrets
+ * come from needs_list, which also serves `noctuactl spec needs`. So a new spec key that holds a
+ * secret needs no change here. */
 #include "secret_variables.h"
 
 #include <stdlib.h>

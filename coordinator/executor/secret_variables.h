@@ -6,8 +6,9 @@
 #include "config/config.h"
 #include "core/state.h"
 
-/* Appends each NAME that the spec or noctuad.yaml refers to as `env:NAME`, in the form of
- * program_request.secret_variables. Sets names->failed if the list may be incomplete. */
+/* Appends to `names` each variable that the spec or noctuad.yaml refers to as `env:NAME`. Each name
+ * is surrounded by spaces, as program_request.secret_variables requires. Sets names->failed if the
+ * list may be incomplete. */
 void secret_variables_list(const struct state *state, const struct node_config *config,
                            struct buffer *names);
 

@@ -34,11 +34,11 @@ void task_intend_again(struct task *task, uint32_t service, const struct driver_
  * are under way, either in total or in the step's own zone. A step `lower` in AWS likewise waits
  * for others of its kind. */
 bool task_is_crowded_out(const struct task *task, uint32_t service);
-/* Returns true if a step `dns` must leave its zone's current records (`records`) unchanged for now,
- * because the move's destination is down and new records would send users there. The function has
- * then also ended the task's round, with the reason in task->trouble. Returns false for all other
- * kinds of steps. */
-bool task_keeps_records(struct task *task, uint32_t service, const struct blob *records);
+/* Ends the task's round and returns true if a step `dns` must leave its zone's current records
+ * (`records`) unchanged for now, because the move's destination is down and new records would send
+ * users there. The reason is then in task->trouble. Otherwise, and for all other kinds of steps,
+ * changes nothing and returns false. */
+bool task_end_if_records_must_stay(struct task *task, uint32_t service, const struct blob *records);
 /* Proposes the log entry ATTEMPT, and calls `send` once the entry is applied. `send` isn't called
  * if the commit took too long, the execution was cancelled, or this node has lost the
  * leadership. */

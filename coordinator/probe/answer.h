@@ -20,7 +20,7 @@ struct probe_answer {
     void *context;
 };
 
-/* Whether the check has `match` or `json`. */
+/* Returns true if the check tests the body of the answer, with the key `match` or `json`. */
 static inline bool answer_is_tested(const struct probe_target *target) {
     return target->match[0] != '\0' || target->json[0] != '\0';
 }
@@ -31,8 +31,9 @@ bool answer_is_expected(const struct probe_target *target, uint32_t status);
 enum probe_result_code answer_judge(const struct probe_target *target,
                                     const struct probe_answer *answer);
 
-/* Parses the body, which may begin with a UTF-8 byte order mark. Returns NULL if it isn't JSON. The
- * caller releases the result. All numbers in it are reals. */
+/* Parses the body as JSON, skipping a UTF-8 byte order mark. Returns NULL if the body is truncated
+ * or isn't JSON. The caller releases the result with json_decref. All numbers in the result are
+ * stored as reals, even integers. */
 json_t *answer_parse_json(const struct probe_answer *answer);
 
 #endif

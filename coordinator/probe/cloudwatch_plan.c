@@ -1,22 +1,27 @@
-/* Gathers CloudWatch alarms into calls, and paces the calls (see cloudwatch_plan.h). */
+/* Batches CloudWatch alarms into API calls, and limits the rate of those calls (see
+ * cloudwatch_plan.h). */
 #include "cloudwatch_plan.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "base/allocate.h"
 #include "base/text.h"
 
-/* This node's share of the quota of one account in one region. */
+/* Tracks this node's share of CloudWatch's request quota for one account in one region. */
 struct alarm_quota {
     struct alarm_quota *next;
-    /* The account is "" for the node's own identity. Once an answer has shown which account that
-     * is, `same` points to its quota, so that the node and the account's roles share one gap. */
+    /* `account` is "" for requests made with the node's own credentials, whose account is unknown
+     * at first. `same` normally points to this structure itself. Once an answer reveals the node's
+     * account, `same` points to that account's quota, so that requests with the node's credentials
+     * and with the account's roles are rate-limited together. */
     char account[AWS_ACCOUNT_SIZE], region[NAME_SIZE];
     struct alarm_quota *same;
     uint64_t open_ms;  /* no request may begin before this time */
-    bool served_party; /* the last call was for the alarms of a party */
-    /* A region that has no log alarms yet may refuse a request that names their type. So until it
-     * has accepted one, each refusal switches between asking with and without that type. */
+    bool served_party; /* the last call was for a party (see planned_alarm.party) */
+    /* An AWS region that doesn't support log alarms yet may reject a request that names this alarm
+     * type. So until the region has accepted such a request (`knows_log_alarms`), each rejection
+     * toggles whether the next request leaves the type out (`omits_log_alarms`). */
     bool knows_log_alarms, omits_log_alarms;
 };
 
@@ -24,11 +29,13 @@ struct planned_alarm {
     struct planned_alarm *next;
     struct alarm_check check;
     struct alarm_quota *quota;
-    /* Normally 0. After a call has failed as a whole, each half of it is a party with a new number.
-     * Only alarms of one party share a call. */
+    /* Used to isolate an alarm that makes a whole call fail. After such a failure, the call's
+     * alarms are split into two halves, called parties, and each half gets a new number here. Only
+     * alarms with the same number share a call. The number is 0 for an alarm that isn't in a
+     * party. */
     uint64_t party;
     uint64_t due_ms, asked_ms;
-    uint32_t held_ms; /* how long the quota held up the last question */
+    uint32_t held_ms; /* how long the rate limit delayed the last request for this alarm */
     bool is_asked_late;
     struct alarm_call *call; /* NULL unless the alarm waits for an answer */
     uint32_t slot;           /* the index of its name in that call */
@@ -52,8 +59,9 @@ static struct alarm_quota *find_quota(struct cloudwatch_plan *plan, const char *
     return quota;
 }
 
-/* All alarms with the same interval are due at the same times, whenever they were added or last
- * asked for. So they keep sharing their calls. */
+/* Returns the next time at which the check is due. The times lie on a fixed grid, so all alarms
+ * with the same interval are due together, no matter when they were added or last polled. That lets
+ * them keep sharing calls. */
 static uint64_t next_due_ms(const struct cloudwatch_plan *plan, const struct alarm_check *check,
                             uint64_t now_ms) {
     return now_ms + check->interval_ms - (now_ms + plan->phase_ms) % check->interval_ms;
@@ -72,7 +80,8 @@ static bool is_same_check(const struct alarm_check *a, const struct alarm_check 
            text_equal(a->alarm.account, b->alarm.account) && can_share_call(a, b);
 }
 
-/* Takes the check's alarm out of the list `old`, or makes a new one. */
+/* Removes the check's entry from the list `old` and returns it. If the list has no such entry,
+ * allocates a new one. */
 static struct planned_alarm *take_alarm(struct cloudwatch_plan *plan, struct planned_alarm **old,
                                         const struct alarm_check *check, uint64_t now_ms) {
     while (*old != NULL && !is_same_check(&(*old)->check, check)) {
@@ -111,16 +120,19 @@ void cloudwatch_plan_set(struct cloudwatch_plan *plan, const struct alarm_check 
 
 /* --- asking --- */
 
-/* Returns whether `a` is asked for before `b`. The alarm that has been due for longest comes first.
- * But a party doesn't follow a party, so that failing alarms get at most every other turn. */
+/* Returns true if alarm `a` should be requested before alarm `b`. Normally the alarm that has been
+ * due longest goes first. But after a call for a party (alarms from a failed call), the other
+ * alarms go first, so that failing alarms can't take more than every second call from them. */
 static bool goes_before(const struct planned_alarm *a, const struct planned_alarm *b) {
     bool a_yields = a->party != 0 && a->quota->same->served_party;
     bool b_yields = b->party != 0 && b->quota->same->served_party;
     return a_yields != b_yields ? b_yields : a->due_ms < b->due_ms;
 }
 
-/* Adds the alarm to the call, unless the call is full. Checks of one alarm share its name. */
+/* Adds the alarm to the call, unless the call is full. If several checks use the same CloudWatch
+ * alarm, the request lists its name only once. */
 static void join_call(struct alarm_call *call, struct planned_alarm *alarm, uint64_t now_ms) {
+    assert(alarm->call == NULL);
     struct cloudwatch_question *question = &call->question;
     uint32_t slot = 0;
     while (slot < question->name_count &&
@@ -143,8 +155,9 @@ static void join_call(struct alarm_call *call, struct planned_alarm *alarm, uint
     alarm->slot = slot;
 }
 
-/* Makes a call for `first`, and for the other due alarms that can share it. They join in the order
- * of the list, from `first` on and around, so that none is always left out of a full call. */
+/* Creates a call for the alarm `first`, and adds the other due alarms that can share the call. The
+ * search starts at `first` and wraps around the end of the list, so that a full call doesn't leave
+ * out the same alarms every time. */
 static struct alarm_call *make_call(struct cloudwatch_plan *plan, struct planned_alarm *first,
                                     uint64_t now_ms) {
     struct alarm_call *call = allocate_zeroed(sizeof *call);
@@ -170,26 +183,29 @@ static struct alarm_call *make_call(struct cloudwatch_plan *plan, struct planned
     return call;
 }
 
-/* Returns whether the time has come. Otherwise lowers *next_ms to it. */
-static bool has_come(uint64_t time_ms, uint64_t now_ms, uint64_t *next_ms) {
+/* Returns true if `time_ms` has been reached. Otherwise lowers *next_ms, the time of the next
+ * wake-up, to `time_ms` if that is earlier. */
+static bool check_due_time(uint64_t time_ms, uint64_t now_ms, uint64_t *next_ms) {
     if (time_ms > now_ms && time_ms < *next_ms) {
         *next_ms = time_ms;
     }
     return time_ms <= now_ms;
 }
 
-/* A call that has a further page goes before any new call. */
+/* Returns the call to send now, or NULL if there is none. A call that still has to fetch another
+ * page takes priority over new calls. Lowers *next_ms to the earliest time at which a call may
+ * become ready. */
 static struct alarm_call *find_call(struct cloudwatch_plan *plan, uint64_t now_ms,
                                     uint64_t *next_ms) {
     for (struct alarm_call *call = plan->calls; call != NULL; call = call->next) {
-        if (!call->is_under_way && has_come(call->quota->same->open_ms, now_ms, next_ms)) {
+        if (!call->is_under_way && check_due_time(call->quota->same->open_ms, now_ms, next_ms)) {
             return call;
         }
     }
     struct planned_alarm *first = NULL;
     for (struct planned_alarm *alarm = plan->alarms; alarm != NULL; alarm = alarm->next) {
-        if (alarm->call == NULL && has_come(alarm->due_ms, now_ms, next_ms) &&
-            has_come(alarm->quota->same->open_ms, now_ms, next_ms) &&
+        if (alarm->call == NULL && check_due_time(alarm->due_ms, now_ms, next_ms) &&
+            check_due_time(alarm->quota->same->open_ms, now_ms, next_ms) &&
             (first == NULL || goes_before(alarm, first))) {
             first = alarm;
         }
@@ -229,7 +245,9 @@ static enum probe_result_code judge_alarm(const struct alarm_check *check,
         [CLOUDWATCH_DENIED] = PROBE_AUTH,
         [CLOUDWATCH_INVALID] = PROBE_BAD_ANSWER,
     };
-    /* A request carries only names, and CloudWatch looks them up in the caller's account. */
+    /* If the check names its alarm by ARN, make sure that the alarm found is in the ARN's account.
+     * A request contains only alarm names, which CloudWatch looks up in the caller's account, so it
+     * may return another alarm with the same name. */
     bool has_state = found->answer == CLOUDWATCH_OK || found->answer == CLOUDWATCH_ALARM ||
                      found->answer == CLOUDWATCH_NO_DATA;
     bool is_other =
@@ -248,8 +266,8 @@ static void settle_alarm(struct planned_alarm *alarm, const struct cloudwatch_al
                                   .held_ms = alarm->held_ms,
                                   .lacks_right = found->answer == CLOUDWATCH_DENIED};
     bool is_void = probe_result_kind(result.code) == PROBE_KIND_VOID;
-    /* Fetching credentials may fail only after the check's timeout. Limit the duration, or the
-     * result would be shown as a stall of this node. */
+    /* A failure to fetch credentials may arrive after the check's timeout. Cap the result's
+     * duration at the timeout, or it would look as if this node had stalled. */
     if (is_void && now_ms > limit_ms) {
         result.finish_ms = limit_ms;
     }
@@ -259,6 +277,8 @@ static void settle_alarm(struct planned_alarm *alarm, const struct cloudwatch_al
     call->plan->on_result(call->plan->context, &alarm->check, &result);
 }
 
+/* Learns two things from a page: whether the region accepts requests for log alarms, and to which
+ * account the node's own credentials belong. */
 static void learn_about_quota(const struct alarm_call *call, const struct cloudwatch_page *page) {
     struct alarm_quota *quota = call->quota;
     bool has_omitted = call->question.omits_log_alarms;
@@ -292,6 +312,7 @@ void cloudwatch_plan_hear(struct alarm_call *call, const struct cloudwatch_page 
     struct cloudwatch_plan *plan = call->plan;
     bool may_be_spoiled = page->answer == CLOUDWATCH_DENIED || page->answer == CLOUDWATCH_INVALID ||
                           page->answer == CLOUDWATCH_BAD_ANSWER;
+    assert(call->is_under_way);
     bool goes_on = false;
     learn_about_quota(call, page);
     call->page_count++;

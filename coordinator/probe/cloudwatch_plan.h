@@ -1,19 +1,22 @@
-/* Decides which CloudWatch alarms a node asks for, and when, and what each page of an answer means
- * for their checks. It has no I/O and no clock; times are CLOCK_BOOTTIME.
+/* Decides which CloudWatch alarms a node requests and when, and turns each page of a response into
+ * check results. This code does no I/O and reads no clock; the times passed to it are
+ * CLOCK_BOOTTIME.
  *
- * Alarms that are due together share a call, if they have the same region, role and timeout. All
- * nodes share the quota of an account in a region, so each node leaves a gap between its requests
- * that grows with the number of nodes.
+ * Alarms that are due together share one API call if they have the same region, role and timeout.
+ * All nodes share an account's request quota in a region, so each node pauses between its requests,
+ * and the pause grows with the number of nodes.
  *
- * One alarm can make a whole call fail, for example if a policy denies reading it. The alarms of
- * such a call are asked for in two halves next time, until the culprit is alone. */
+ * A single alarm can make a whole call fail, for example if an IAM policy denies reading it. The
+ * alarms of a failed call are then split between two calls, and so on, until the failing alarm is
+ * in a call of its own. */
 #ifndef PROBE_CLOUDWATCH_PLAN_H
 #define PROBE_CLOUDWATCH_PLAN_H
 
 #include "aws/cloudwatch.h"
 #include "probe/result.h"
 
-/* For the whole group, in each account and region. The default quota is 9. */
+/* The request rate that all nodes together may use, per account and region. AWS's default quota is
+ * 9 requests per second. */
 #define CLOUDWATCH_REQUESTS_PER_S 6
 #define CLOUDWATCH_PAGE_MAX 10
 
@@ -32,12 +35,12 @@ struct alarm_call {
     struct cloudwatch_plan *plan;
     struct alarm_call *next;
     struct alarm_quota *quota;
-    bool is_under_way;              /* otherwise it waits to ask for its next page */
+    bool is_under_way;              /* false while the call waits to request its next page */
     uint32_t page_count;            /* how many pages have arrived */
     uint64_t start_index, start_ms; /* of the current page */
 };
 
-/* The owner sets the members of the first group, and zeroes the others. */
+/* The caller initializes `phase_ms`, `on_result` and `context`, and zeroes the other members. */
 struct cloudwatch_plan {
     /* Shifts the times at which alarms are due, so that the nodes don't all ask together. */
     uint32_t phase_ms;
@@ -51,16 +54,19 @@ struct cloudwatch_plan {
     uint64_t last_party;
 };
 
-/* Replaces the checks. A check that hasn't changed keeps its turn, and its request under way. */
+/* Replaces the plan's list of checks. An unchanged check keeps its schedule, and still gets the
+ * result of a request that is under way. */
 void cloudwatch_plan_set(struct cloudwatch_plan *plan, const struct alarm_check *checks,
                          uint32_t count, uint64_t now_ms);
 
-/* Returns a call whose question must be sent now. `index` is the applied log index. If there is no
- * such call, returns NULL, and stores in *ret_next_ms when to try again, or UINT64_MAX. Also try
- * again after each page. */
+/* Returns a call whose request (`question`) the caller must send now. `index` is the applied log
+ * index. If no call is ready, returns NULL, and sets *ret_next_ms to the time at which to call this
+ * function again, or to UINT64_MAX if nothing is scheduled. Also call it again after each page has
+ * arrived. */
 struct alarm_call *cloudwatch_plan_next(struct cloudwatch_plan *plan, uint32_t node_count,
                                         uint64_t index, uint64_t now_ms, uint64_t *ret_next_ms);
-/* Calls on_result for each check that the page settles. Frees the call after its last page. */
+/* Processes one page of a call's response, and calls on_result for each check whose result is now
+ * known. Frees the call if it needs no further page. */
 void cloudwatch_plan_hear(struct alarm_call *call, const struct cloudwatch_page *page,
                           uint64_t now_ms);
 

@@ -1,4 +1,5 @@
-/* Examines what a passing check has received (see doubt.h).
+/* Examines the answers of a passing check for signs that they don't come from a healthy application
+ * (see doubt.h).
  *
  * Sources: RFC 9111, section 5.1 (Age); Cloudflare, "Cache responses" (CF-Cache-Status); the
  * CloudFront Developer Guide (X-Cache); Elastic Load Balancing, "HTTP header modification for your
@@ -10,16 +11,17 @@
 
 #include "base/text.h"
 
-/* A range of `expect` with at most this many statuses, such as 301-308, was chosen on purpose. */
+/* If a range in `expect` has at most this many statuses, such as 301-308, we assume that the user
+ * really means to accept each of them. */
 #define NARROW_RANGE_MAX 10
-/* An HTML page shows that it is one within this many bytes. */
+/* Only this many bytes at the start of a body are searched for signs of HTML. */
 #define PAGE_START_MAX 1024
 
 static bool begins_with(const char *text, const char *start) {
     return strncasecmp(text, start, strlen(start)) == 0;
 }
 
-/* `words` ends with NULL. Upper and lower case count as equal. */
+/* Returns true if `word` is in the NULL-terminated list `words`, ignoring case. */
 static bool is_among(const char *word, const char *const *words) {
     while (*words != NULL && strcasecmp(*words, word) != 0) {
         words++;
@@ -35,8 +37,10 @@ static bool body_has(const struct probe_answer *answer, const char *text) {
     return memmem(answer->body, answer->size_bytes, text, strlen(text)) != NULL;
 }
 
-/* Caches also send "Age: 0" with an answer that they have just fetched. CloudFront's "RefreshHit"
- * and Cloudflare's "REVALIDATED" mean that the region was asked. */
+/* Returns true if the headers show that a cache or CDN answered without contacting the origin
+ * server. "Age: 0" doesn't count, because caches also send it with a response that they have just
+ * fetched. CloudFront's "RefreshHit" and Cloudflare's "REVALIDATED" don't count either, because
+ * they mean that the origin was contacted. */
 static bool is_from_cdn(const struct probe_answer *answer) {
     static const char *const cached[] = {"HIT", "STALE", "UPDATING", NULL};
     uint64_t age_s;
@@ -48,22 +52,25 @@ static bool is_from_cdn(const struct probe_answer *answer) {
     return begins_with(cache, "Hit") || strstr(cache, "GeneratedResponse from cloudfront") != NULL;
 }
 
-/* An Application Load Balancer puts its name on its own answers and on those of Lambda functions,
- * but not on those of other targets. nginx puts its name in the Server header of all answers, but
- * signs only its own pages. */
+/* Returns true if a load balancer or proxy seems to have generated the answer itself. An
+ * Application Load Balancer sends "Server: awselb/" with its own answers and with those of Lambda
+ * functions, but not with those of other targets. nginx sets the Server header on proxied answers
+ * too, so its own pages are recognized by their footer instead. */
 static bool is_from_balancer(const struct probe_answer *answer) {
     return begins_with(header(answer, "Server"), "awselb/") ||
            (answer->status >= 300 && body_has(answer, "<hr><center>nginx"));
 }
 
-/* Whether a 2xx answer has a header that web frameworks add. A proxy may add a cookie to a static
- * file too, but such a file has Last-Modified. */
+/* Returns true if a 2xx answer has a header that web frameworks typically add. Answers with
+ * Last-Modified don't count, because they are probably static files, to which a proxy may have
+ * added a cookie. */
 static bool is_from_framework(const struct probe_answer *answer) {
     return answer->status < 300 && header(answer, "Last-Modified")[0] == '\0' &&
            (header(answer, "Set-Cookie")[0] != '\0' || header(answer, "X-Powered-By")[0] != '\0' ||
             header(answer, "X-Runtime")[0] != '\0');
 }
 
+/* Returns true if the body is a JSON object that reports a failure, such as {"status": "DOWN"}. */
 static bool says_unhealthy(const struct probe_target *target, const struct probe_answer *answer) {
     static const char *const keys[] = {"status", "state", "health", "healthy", "ok",
                                        "up",     "alive", "ready",  "success", NULL};
@@ -76,7 +83,7 @@ static bool says_unhealthy(const struct probe_target *target, const struct probe
     bool says = false;
     json_object_foreach(body, key, value) {
         const char *word = json_is_false(value) ? "false" : json_string_value(value);
-        /* A `match` that contains the word asks for this answer. */
+        /* If the check's `match` contains the word, the user expects this answer, so don't warn. */
         says = says || (word != NULL && is_among(key, keys) && is_among(word, words) &&
                         strstr(target->match, word) == NULL);
     }
@@ -84,8 +91,9 @@ static bool says_unhealthy(const struct probe_target *target, const struct probe
     return says;
 }
 
-/* Content-Type doesn't tell, because Flask and Express call a plain "OK" text/html. The green page
- * is the health endpoint of Ruby on Rails. */
+/* Returns true if the body looks like an HTML page. Content-Type isn't used, because Flask and
+ * Express send even a plain "OK" as text/html. The empty green page doesn't count, because it is
+ * the answer of Ruby on Rails' health endpoint. */
 static bool is_page(const struct probe_answer *answer) {
     char start[PAGE_START_MAX + 1];
     size_t length = answer->size_bytes < PAGE_START_MAX ? answer->size_bytes : PAGE_START_MAX;
@@ -96,6 +104,8 @@ static bool is_page(const struct probe_answer *answer) {
            strstr(start, "<body style=\"background-color: green\"></body>") == NULL;
 }
 
+/* Returns true if the check seems to accept this status on purpose: it also tests the body, or a
+ * narrow range of `expect` contains the status. */
 static bool is_status_meant(const struct probe_target *target, uint32_t status) {
     bool is_meant = answer_is_tested(target);
     for (uint32_t i = 0; i < target->expect_count; i++) {
@@ -106,13 +116,14 @@ static bool is_status_meant(const struct probe_target *target, uint32_t status) 
     return is_meant;
 }
 
-/* Returns a URL's path and query without the first slash. `authority` follows the "://". */
+/* Returns a URL's path and query, without the leading slash. `authority` points just after the
+ * URL's "://". */
 static const char *path_after(const char *authority) {
     const char *path = authority + strcspn(authority, "/?");
     return path + (*path == '/');
 }
 
-/* Whether the answer only sends a plain HTTP request to the same path under HTTPS. */
+/* Returns true if the answer merely redirects a plain HTTP request to the same path over HTTPS. */
 static bool is_redirect_to_https(const struct probe_target *target,
                                  const struct probe_answer *answer) {
     const char *location = header(answer, "Location");
@@ -124,7 +135,7 @@ static bool is_redirect_to_https(const struct probe_target *target,
 static enum check_doubt_kind find_doubt(const struct probe_target *target,
                                         const struct probe_answer *answer) {
     uint32_t status = answer->status;
-    /* A cached body passes `match` and `json` too. */
+    /* Test for a cache first, because a cached body also passes the check's `match` and `json`. */
     if (is_from_cdn(answer)) {
         return DOUBT_CDN;
     }
@@ -135,11 +146,13 @@ static enum check_doubt_kind find_doubt(const struct probe_target *target,
     if (status >= 400 && !is_status_meant(target, status)) {
         return DOUBT_ERROR_STATUS;
     }
-    /* `match` doesn't settle this: "UP" may be the state of one part of the application. */
+    /* Look for a reported failure even if `match` has passed, because a word such as "UP" may
+     * describe just one component of the application. */
     if (status < 300 && target->json[0] == '\0' && says_unhealthy(target, answer)) {
         return DOUBT_UNHEALTHY;
     }
-    /* The remaining signs can mislead, so any evidence of an application overrules them. */
+    /* The tests below can give false warnings, so skip them if there is any evidence that the
+     * application itself has answered. */
     if (answer_is_tested(target) || is_from_framework(answer)) {
         return DOUBT_NONE;
     }
@@ -158,7 +171,8 @@ void doubt_answer(struct doubt_memory *memory, const struct probe_target *target
         kind = DOUBT_CDN;
     }
     memory->last = (struct check_doubt){kind, answer->status};
-    /* A proxy answers with 502, 503 or 504 for a dead application. */
+    /* Also warn if the check would accept 502, 503 or 504 without testing the body, because a proxy
+     * answers with these statuses when the application is down. */
     for (uint32_t status = 502; status <= 504 && memory->last.kind == DOUBT_NONE; status++) {
         if (answer_is_expected(target, status) && !answer_is_tested(target)) {
             memory->last = (struct check_doubt){DOUBT_ERROR_STATUS, status};
@@ -166,8 +180,8 @@ void doubt_answer(struct doubt_memory *memory, const struct probe_target *target
     }
 }
 
-/* The name of a Network Load Balancer (NAME.elb.REGION.amazonaws.com) is no sign, because its TCP
- * listeners pass the connection on to a target. */
+/* The name of a Network Load Balancer (NAME.elb.REGION.amazonaws.com) is deliberately not matched
+ * here. Its TCP listeners pass each connection on to a target behind it. */
 enum check_doubt_kind doubt_connection(const char *host, uint16_t port) {
     bool is_doubtful = port == 80 || port == 443 || strcasestr(host, ".elb.amazonaws.") != NULL ||
                        strcasestr(host, ".awsglobalaccelerator.com") != NULL;

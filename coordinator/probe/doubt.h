@@ -5,24 +5,27 @@
 
 #include "answer.h"
 
-/* A larger body isn't parsed to see whether it says "unhealthy". */
+/* The largest body that is parsed as JSON to see whether it reports a failure. */
 #define DOUBT_JSON_MAX 8192
-/* A cache asks the region whenever its copy has expired. So DOUBT_CDN ends only after this many
- * examined answers in a row were free of doubt. */
+/* Once DOUBT_CDN has been found, it is cleared only after this many examined answers in a row gave
+ * no reason for doubt. One fresh answer proves nothing, because a cache also contacts the origin
+ * server whenever its copy has expired. */
 #define DOUBT_CDN_ANSWERS 3
 
-/* What is remembered of the examined answers of one check. */
+/* The conclusions from the answers of one check that have been examined so far. */
 struct doubt_memory {
     struct check_doubt last;
     uint32_t sound_run; /* answers in a row that gave no reason for doubt */
 };
 
-/* Examines an answer that has passed the check, and whose body was kept. */
+/* Examines an answer that has passed the check, and updates `memory` with any reason to doubt it.
+ * The probe must have kept the answer's body. */
 void doubt_answer(struct doubt_memory *memory, const struct probe_target *target,
                   const struct probe_answer *answer);
 
-/* Returns DOUBT_CONNECTION if a load balancer or a web server probably accepts the connections to
- * this address, and otherwise DOUBT_NONE. */
+/* Judges the address of a TCP check. Returns DOUBT_CONNECTION if its connections are probably
+ * accepted by a load balancer or web server, and so say little about the application. Otherwise
+ * returns DOUBT_NONE. */
 enum check_doubt_kind doubt_connection(const char *host, uint16_t port);
 
 #endif

@@ -1,11 +1,13 @@
-/* Reads the history of a backup from its listing (see backup_history.h).
+/* Judges a backup by the history of its objects in S3 (see backup_history.h).
  *
- * It walks from the newest object to the oldest, and looks for a step: an object that is much
- * larger than every object after it. A size that falls slowly makes no step. A step is a reason for
- * doubt if such large objects used to come regularly, and are now overdue by their own pace. So a
- * weekly full backup among daily increments is fine, and so is a single outsized dump. */
+ * The code walks from the newest object to the oldest, and looks for a sudden drop in size, called
+ * a step: an object that is much larger than every newer object. A gradual decline isn't a step. A
+ * step is suspicious if such large objects used to arrive regularly, and the next one is overdue
+ * compared with their usual interval. So a weekly full backup among daily incremental backups
+ * causes no warning, and neither does a single unusually large dump. */
 #include "backup_history.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,17 +19,21 @@
 #include "explain/words.h"
 
 #define SAMPLE_MAX (S3_CLASS_COUNT * S3_NEWEST_MAX)
-#define LARGER_MAX (S3_NEWEST_MAX - 1) /* as many objects as make up the usual size */
-/* An object is much larger if the others are below this share of it, unless `min_size` has one. */
+/* The most objects that are collected from before a step. The usual size of a backup is the median
+ * of the same number of objects. */
+#define LARGER_MAX (S3_NEWEST_MAX - 1)
+/* An object counts as "much larger" than another if the other is below this percentage of its size.
+ * If `min_size` is a percentage, that percentage is used instead. */
 #define STEP_PERCENT 50
-/* Of the S3_SLOT_COUNT slots of a period, so many have objects if objects are frequent, or are a
- * stream. */
+/* A backup's period is divided into S3_SLOT_COUNT time slots. Objects count as frequent if at least
+ * FREQUENT_SLOTS slots have one, and as a continuous stream if at least STREAM_SLOTS slots do. */
 #define FREQUENT_SLOTS 4
 #define STREAM_SLOTS 56
-/* An object holds no data if it is no larger than an empty tar archive, and below a hundredth of
- * the usual size. */
+/* An object counts as empty if it is no larger than an empty tar archive (this size), and also
+ * below 1% of the size of the earlier, larger objects. */
 #define EMPTY_BYTES 10240
-/* The pace that is assumed for a lone full backup among increments. */
+/* The assumed interval between full backups, if the listing has only one full backup among
+ * incremental ones. */
 #define FULL_PACE_MS (7 * DAY_MS)
 #define DIGITS "0123456789"
 
@@ -36,23 +42,26 @@ struct sampled {
     const struct s3_class *class;
 };
 
-/* The objects that are much larger than all those after a step. */
+/* A summary of the objects from before a drop in size (a step) that are much larger than every
+ * object since. */
 struct larger {
     uint64_t top_bytes; /* the size of the largest object after the step */
     uint32_t count;
     uint64_t newest_wall_ms, oldest_wall_ms;
     uint64_t size_bytes; /* the median */
-    uint64_t pace_ms;    /* the median time between two backups; 0 if they are all of one backup */
+    /* The median interval between the backups that these objects belong to, or 0 if they all belong
+     * to one backup. */
+    uint64_t pace_ms;
 };
 
 uint64_t backup_history_slot_ms(const struct spec_backup *backup) {
     return backup_period_ms(backup) / S3_SLOT_COUNT;
 }
 
-/* --- what selects the larger objects --- */
+/* --- suggesting a suffix or prefix that selects only the larger objects --- */
 
-/* Whether a piece of a key can be advised: it needs no quotes in YAML, and has no number that may
- * be a date or a counter. */
+/* Returns true if this part of an object's key is suitable to suggest for the spec: it needs no
+ * quotes in YAML, and has no run of digits, which could be a date or a counter. */
 static bool is_advisable(const char *piece) {
     static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ./-_" DIGITS;
     for (const char *at = piece; *at != '\0'; at++) {
@@ -63,7 +72,8 @@ static bool is_advisable(const char *piece) {
     return true;
 }
 
-/* Returns the shortest ending that the keys of the class have and both `others` lack, or NULL. */
+/* Returns the shortest suffix, such as ".tar.gz", that all keys in the size class share and that
+ * neither key in `others` has. Returns NULL if there is none that is suitable for the spec. */
 static const char *find_suffix(const struct s3_class *class, const char *const others[2]) {
     for (size_t i = 2; i <= class->tail_length && i < NAME_SIZE; i++) {
         const char *ending = class->key + strlen(class->key) - i;
@@ -76,7 +86,9 @@ static const char *find_suffix(const struct s3_class *class, const char *const o
     return NULL;
 }
 
-/* Likewise finds a beginning, up to the end of a word. Returns its length, or 0. */
+/* Looks for a prefix that all keys in the size class share and that neither key in `others` has.
+ * The prefix is extended through the next slash, or up to the next digit. Returns its length, or 0
+ * if there is none that is suitable for the spec. */
 static size_t find_prefix(const struct spec_backup *backup, const struct s3_class *class,
                           const char *const others[2]) {
     char added[S3_CLASS_KEY_SIZE];
@@ -94,7 +106,8 @@ static size_t find_prefix(const struct spec_backup *backup, const struct s3_clas
     return is_advisable(added) ? length : 0;
 }
 
-/* Writes the line of the spec that selects the class and neither of the keys `others`, or "". */
+/* Writes to `selector` a line for the spec, such as "suffix: .tar.gz", that would select the
+ * objects of the size class but neither key in `others`. Writes "" if there is no such line. */
 static void write_selector(const struct spec_backup *backup, const struct s3_class *class,
                            const char *const others[2], char selector[REASON_SIZE]) {
     const char *suffix = find_suffix(class, others);
@@ -109,7 +122,7 @@ static void write_selector(const struct spec_backup *backup, const struct s3_cla
     (void)text_make_line(text_clean(selector));
 }
 
-/* --- steps --- */
+/* --- finding sudden drops in size (steps) --- */
 
 static int compare_numbers(const void *a, const void *b) {
     uint64_t first = *(const uint64_t *)a, second = *(const uint64_t *)b;
@@ -121,7 +134,7 @@ static uint64_t median(uint64_t *numbers, size_t count) {
     return count == 0 ? 0 : numbers[count / 2];
 }
 
-/* Puts newer objects first, and of those with the same time the larger. */
+/* Sorts objects from newest to oldest, and objects with the same time from largest to smallest. */
 static int compare_sampled(const void *a, const void *b) {
     const struct s3_object *first = &((const struct sampled *)a)->object;
     const struct s3_object *second = &((const struct sampled *)b)->object;
@@ -147,7 +160,9 @@ static bool is_much_larger(const struct spec_backup *backup, uint64_t size_bytes
     return than_bytes * 100 < size_bytes * percent;
 }
 
-/* `sample` begins at a step. Objects within half a period count as parts of one backup. */
+/* Summarizes the objects in `sample` that are much larger than `top_bytes`. sample[0] must be the
+ * newest of them. Objects that were written within half of the backup's period count as parts of
+ * one backup. */
 static struct larger gather_larger(const struct spec_backup *backup, const struct sampled *sample,
                                    size_t count, uint64_t top_bytes) {
     struct larger larger = {.top_bytes = top_bytes,
@@ -167,16 +182,21 @@ static struct larger gather_larger(const struct spec_backup *backup, const struc
             backup_wall_ms = object->modified_wall_ms;
         }
     }
+    assert(larger.count > 0 && gap_count < larger.count);
     larger.size_bytes = median(sizes, larger.count);
     larger.pace_ms = median(gaps, gap_count);
     return larger;
 }
 
+/* Returns true if the time without a large object exceeds their usual interval by more than
+ * half. */
 static bool is_behind_pace(uint64_t without_ms, uint64_t pace_ms) {
     return without_ms > pace_ms + pace_ms / 2;
 }
 
-/* `are_alike` says that no suffix or prefix tells the larger objects from the later ones. */
+/* Decides whether a drop in size is a reason to doubt the backup. `are_alike` is true if no suffix
+ * or prefix distinguishes the keys of the larger objects from the keys of the newer, smaller
+ * ones. */
 static enum backup_doubt judge_step(const struct spec_backup *backup,
                                     const struct s3_listing *listing, const struct larger *larger,
                                     bool are_alike, uint64_t wall_ms) {
@@ -185,7 +205,8 @@ static enum backup_doubt judge_step(const struct spec_backup *backup,
     if (without_ms <= half_period_ms || !is_behind_pace(without_ms, larger->pace_ms)) {
         return BACKUP_NO_DOUBT;
     }
-    /* A few large objects are outliers, unless they are the last that haven't expired. */
+    /* A few large objects are normally just outliers. But if they are the oldest objects in the
+     * listing, they may be the last of a series whose earlier members have expired. */
     bool are_first = larger->oldest_wall_ms - listing->oldest_wall_ms <= half_period_ms;
     if (!are_alike) {
         bool were_backups = larger->pace_ms != 0 ||
@@ -195,12 +216,13 @@ static enum backup_doubt judge_step(const struct spec_backup *backup,
                    ? BACKUP_HIDDEN
                    : BACKUP_NO_DOUBT;
     }
-    /* Without a share in `min_size`, the spec itself says which sizes are right. */
+    /* Don't warn about shrinking if `min_size` isn't a percentage above 0, because the spec then
+     * states which sizes are acceptable. Don't warn about a few outliers either. */
     if (backup->min_size_percent == 0 || !(are_first || larger->count > LARGER_MAX / 2)) {
         return BACKUP_NO_DOUBT;
     }
-    /* Empty objects page, so they must have taken the place of every backup. Between larger ones
-     * that came only now and then, they may be increments. */
+    /* BACKUP_EMPTIED pages somebody, so report it only if every backup used to be large. If large
+     * objects came only occasionally, the tiny ones may be valid incremental backups. */
     bool were_all_larger =
         larger->pace_ms != 0 && larger->pace_ms <= backup_period_ms(backup) + backup->grace_ms;
     bool is_empty =
@@ -208,8 +230,8 @@ static enum backup_doubt judge_step(const struct spec_backup *backup,
     return were_all_larger && is_empty ? BACKUP_EMPTIED : BACKUP_SHRUNK;
 }
 
-/* Fills in the facts about the newest step that gives reason for doubt, or else about the oldest
- * step. */
+/* Searches for drops in size, from the newest object to the oldest. Fills in `ret` for the first
+ * drop that is a reason for doubt or, if none is, for the oldest drop. */
 static void find_step(const struct spec_backup *backup, const struct s3_listing *listing,
                       uint64_t wall_ms, struct backup_facts *ret) {
     struct sampled *sample = allocate_zeroed(sizeof(struct sampled[SAMPLE_MAX]));

@@ -1,16 +1,18 @@
-/* Reads the history of a backup from the listing of its objects. The newest object may look right
- * beside the few before it, and still be no backup: they may all be bad, or all be pieces of a log.
- * Pure. */
+/* Judges a backup by the history of its objects in an S3 listing. Comparing the newest object with
+ * the few before it isn't enough, because they may all be bad, or may all be pieces of a log
+ * instead of backups. The functions are pure. */
 #ifndef WATCH_BACKUP_HISTORY_H
 #define WATCH_BACKUP_HISTORY_H
 
 #include "aws/s3_listing.h"
 #include "explain/facts.h"
 
-/* Returns the slot_ms that the listing must be made with. */
+/* Returns the value to which the caller must set s3_listing.slot_ms before it lists this backup's
+ * objects. */
 uint64_t backup_history_slot_ms(const struct spec_backup *backup);
 
-/* Fills in the facts, but for read_ms, key and trouble. wall_ms is the time of the listing. */
+/* Fills in `ret`, except for `read_ms`, `key` and `trouble`. `wall_ms` is the time at which the
+ * listing was made. */
 void backup_history_read(const struct spec_backup *backup, const struct s3_listing *listing,
                          uint64_t wall_ms, struct backup_facts *ret);
 

@@ -1,6 +1,7 @@
 /* Reads the targets of services that await adoption (see watch/finder.h). */
 #include "watch/finder.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,11 +13,15 @@
 
 #define SEARCHES_AT_ONCE 16
 #define LOOK_EVERY_MS 100
-/* A read is given up when no read at all has succeeded for this long. A fixed time for each read
- * wouldn't do, because many reads may queue for Route 53's rate limit. */
+/* Pending reads are abandoned when none of the finder's reads has succeeded for this long. A fixed
+ * timeout for each read wouldn't work, because many reads may be queued behind Route 53's rate
+ * limit. */
 #define SILENCE_MS 5000
-#define FRESH_MS 3000 /* counts from the end of a round, which may take longer than this */
+/* Results count as fresh for this long after the finder was last busy. The time isn't counted from
+ * the start of the searches, because they may take longer than this. */
+#define FRESH_MS 3000
 
+/* Indexes into search->reads. The indexes below ZONE_MAX are the service's zones. */
 enum { READ_OF_SET = ZONE_MAX, READ_OF_LATCH, READ_COUNT };
 
 /* The search for one service. */
@@ -25,9 +30,9 @@ struct search {
     enum { SEARCH_QUEUED, SEARCH_READS, SEARCH_ASKS, SEARCH_DONE } phase;
     uint32_t service;
     uint64_t epoch, round, begun_ms;
-    struct read *reads[READ_COUNT]; /* those under way */
+    struct read *reads[READ_COUNT]; /* the reads under way; the other elements are NULL */
     struct zone_answer_query *asking;
-    uint32_t record; /* the next one to ask the name servers for */
+    uint32_t record; /* the index of the next record to query the name servers for */
     struct whereabouts found;
 };
 
@@ -41,7 +46,9 @@ struct finder {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
     struct search *searches[SERVICE_MAX];
-    uint64_t round;    /* rises when fresh results are wanted, and the last ones are old */
+    /* Incremented when a caller wants fresh results and the existing ones are too old. Searches
+     * from an earlier round are then repeated for such callers. */
+    uint64_t round;
     uint64_t busy_ms;  /* when a search was last under way */
     uint64_t heard_ms; /* when a read last succeeded */
 };
@@ -55,6 +62,7 @@ static const struct spec_service *spec_of(const struct search *search) {
 }
 
 static struct clue *clue_of(struct search *search, uint32_t index) {
+    assert(index < READ_COUNT);
     return index == READ_OF_SET     ? &search->found.set
            : index == READ_OF_LATCH ? &search->found.latch
                                     : &search->found.zones[index];
@@ -111,6 +119,7 @@ static void on_read(void *context, const struct error *error,
     struct search *search = read->search;
     if (search != NULL) {
         struct clue *clue = clue_of(search, read->index);
+        assert(search->reads[read->index] == read);
         search->reads[read->index] = NULL;
         if (error != NULL) {
             (void)TEXT_COPY(clue->words, error->message);
@@ -143,6 +152,7 @@ static void begin_read(struct search *search, uint32_t index) {
 }
 
 static void begin_reads(struct search *search) {
+    assert(search->phase == SEARCH_QUEUED);
     const struct spec_service *spec = spec_of(search);
     search->phase = SEARCH_READS;
     search->begun_ms = poller_now_ms(&search->finder->poller);
@@ -150,7 +160,8 @@ static void begin_reads(struct search *search) {
     search->found.answers.regions = CLUE_ANY_REGION;
     for (uint32_t i = 0; i < READ_COUNT; i++) {
         clue_of(search, i)->regions = CLUE_ANY_REGION;
-        /* With `steer: none`, the service doesn't follow the primary. */
+        /* Read each zone, the replica set and the latch. Skip the replica set with `steer: none`,
+         * because the primary's region then says nothing about where the service runs. */
         if (i < spec->zone_count || (i == READ_OF_SET && spec_promotes(&spec->mongo)) ||
             (i == READ_OF_LATCH && spec_has_latch(spec))) {
             begin_read(search, i);
@@ -182,7 +193,10 @@ static bool reads_are_over(const struct search *search) {
 
 static void on_answered(void *context, const struct dns_answers *answers);
 
+/* Queries DNS for the next address record in a zone whose reading didn't show where users go. Ends
+ * the search if no such record is left. */
 static void ask_next_record(struct search *search) {
+    assert(search->phase == SEARCH_ASKS && search->asking == NULL);
     const struct spec_service *spec = spec_of(search);
     for (; search->record < spec->record_count; search->record++) {
         const struct spec_record *record = &spec->records[search->record];
@@ -191,8 +205,8 @@ static void ask_next_record(struct search *search) {
             text_equal(record->type, "TXT")) {
             continue;
         }
-        /* A node that has started while the API is down doesn't know the zone's own name servers.
-         * The query then goes to the machine's resolvers. */
+        /* If this node started while the provider's API was down, it doesn't know the zone's
+         * authoritative name servers. The query then goes to the machine's resolvers. */
         if (zone_queries_name_servers(driver)) {
             search->asking = zone_query_record(driver, &state_of(search)->spec, search->service,
                                                search->record++, spec->home, on_answered, search);
@@ -266,6 +280,7 @@ static void forget_searches(struct poller *poller) {
 }
 
 const struct whereabouts *finder_find(struct finder *finder, uint32_t service, bool wants_fresh) {
+    assert(service < SERVICE_MAX);
     struct poller *poller = &finder->poller;
     uint64_t epoch = poller_state(poller)->services[service].epoch;
     uint64_t now_ms = poller_now_ms(poller);

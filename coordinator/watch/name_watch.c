@@ -1,6 +1,8 @@
-/* Surveys the zones that were read, and keeps the findings (see watch/name_watch.h). */
+/* Examines zone listings for problems with the services' DNS names, and stores the warnings (see
+ * watch/name_watch.h). */
 #include "watch/name_watch.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,16 +18,18 @@ struct watched {
     struct name_watch *watch;
     uint32_t service, zone;
     struct zone_apex apex;
-    struct name_findings *of_listing, *of_answers; /* NULL if there are none */
-    struct zone_lookups *lookups;                  /* NULL unless look-ups are under way */
-    struct own_read *read; /* NULL unless the watch's own read is under way */
+    /* The warnings from the zone's listing, and those from DNS look-ups. Each is NULL if there are
+     * no such warnings. */
+    struct name_findings *of_listing, *of_answers;
+    struct zone_lookups *lookups; /* NULL unless look-ups are under way */
+    struct own_read *read;        /* NULL unless the watch's own read is under way */
     uint64_t next_read_ms;
     bool is_judged;
     bool is_large; /* the provider needs several replies to list the zone */
 };
 
 struct own_read {
-    struct watched *watched; /* NULL once the findings were forgotten */
+    struct watched *watched; /* NULL if the zone's entry was freed while the read was under way */
     struct driver_target target;
 };
 
@@ -80,6 +84,7 @@ static void wake_waiters(struct name_watch *watch) {
 /* --- findings --- */
 
 static struct watched *watch_zone(struct name_watch *watch, uint32_t service, uint32_t zone) {
+    assert(service < SERVICE_MAX && zone < ZONE_MAX);
     poller_follow_spec(&watch->poller);
     if (watch->zones[service][zone] == NULL) {
         struct watched *watched = allocate_zeroed(sizeof *watched);
@@ -117,9 +122,10 @@ static void on_looked_up(void *context, const struct zone_questions *questions) 
     wake_waiters(watched->watch);
 }
 
-/* A listing from the zone's start costs no further request if the zone fits into one reply. So a
- * zone is listed from its start until it has proved to be larger and its apex is known. While a
- * service moves, only zones that are known to fit are listed in this way. */
+/* Listing a zone from its start costs no extra request if the whole zone fits into one reply. So a
+ * zone is listed from its start until it turns out to need several replies and its apex is known.
+ * While any service is moving, extra requests must be avoided, so only zones that are known to fit
+ * are listed from their start. */
 void name_watch_ask_for_listing(struct name_watch *watch, uint32_t service, uint32_t zone,
                                 struct zone_target *target) {
     const struct watched *watched = watch_zone(watch, service, zone);
@@ -174,6 +180,7 @@ static void on_zone_read(void *context, const struct error *error,
     struct watched *watched = read->watched;
     if (watched != NULL) {
         struct name_watch *watch = watched->watch;
+        assert(watched->read == read);
         watched->read = NULL;
         if (error == NULL && poller_has_current_spec(&watch->poller)) {
             const struct zone_view view = {poller_state(&watch->poller), watched->service,
@@ -195,7 +202,9 @@ static void read_zone(struct watched *watched) {
     read->watched = watched;
     watched->read = read;
     watched->next_read_ms = now_ms + READ_GAP_MS;
-    watched->is_large = false; /* a person waits, so the zone's start is worth one more request */
+    /* A user is waiting for this survey, so list even a large zone from its start, although that
+     * costs one more request. */
+    watched->is_large = false;
     target_of_zone(poller_state(&watch->poller), watched->service, watched->zone, &read->target);
     name_watch_ask_for_listing(watch, watched->service, watched->zone, &read->target.zone);
     driver_read(driver_of(watched), &read->target, "", on_zone_read, read);

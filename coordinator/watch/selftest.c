@@ -1,7 +1,8 @@
-/* The checks of a selftest, one after the other (watch/selftest.h). As in a move, each change is
- * followed by a read, and only the read says what the change did. */
+/* Runs the checks of a selftest in sequence (see watch/selftest.h). As in a move, each change is
+ * followed by a read of the zone, and that read decides what the change has done. */
 #include "watch/selftest.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,23 +13,29 @@
 
 enum {
     REPORT_MAX = 4,
-    TRY_MAX = 4, /* failed requests in one check, and unanswered queries to one name server */
+    /* The limit on failed requests in one check, and on unanswered queries to one name server. */
+    TRY_MAX = 4,
     RETRY_MS = 250,
-    /* The pause between two requests to a rationed API. The driver's budget gains a request in this
-     * time, so a test leaves the whole burst to a move. */
+    /* The pause between two requests to a rate-limited API. The driver's request budget refills by
+     * one request in this time, so a test never uses up the burst allowance that a move may
+     * need. */
     PACE_MS = 125,
     POLL_MAX_MS = 1000,
     SEND_WITHIN_MS = 15000,
 };
 
-/* Each text of a test carries a version. These two values stand for no text and for another's. */
+/* Each TXT value that a test writes contains a version number, from 0 to VERSION_COUNT - 1. In
+ * place of a version, ABSENT means that the record doesn't exist, and FOREIGN means that it has a
+ * value that this test didn't write. */
 enum { ABSENT = -1, FOREIGN = -2, VERSION_COUNT = 5 };
 
 struct versions {
     int fence, record;
 };
 
-/* The change that a check sends, and what the zone must hold afterwards. */
+/* For each check that sends a change: the versions that the request expects to find, the versions
+ * that it writes, and the versions that the zone must have afterwards. `is_stale` marks a request
+ * whose expectation is wrong on purpose, and which the provider must refuse. */
 static const struct trial {
     struct versions expects, writes, leaves;
     bool is_sent, is_stale;
@@ -44,14 +51,15 @@ static const struct trial {
 struct asked_server {
     struct selftest *test;
     struct zone_text_query *query; /* NULL unless a query is under way */
-    uint32_t silences;             /* in a row */
+    uint32_t silences;             /* consecutive queries that got no answer */
     bool is_current;
 };
 
 struct selftest {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
-    /* The newest report comes first. The others are for clients that haven't fetched theirs yet. */
+    /* reports[0] belongs to the current or latest test. Older reports are kept for clients that
+     * haven't fetched them yet. */
     struct selftest_report reports[REPORT_MAX];
     struct selftest_plan plan;
     bool is_running;
@@ -63,8 +71,10 @@ struct selftest {
     struct driver_sent sent;
     uint64_t sent_ms;
 
-    /* Deleting: the ID of the test whose records go, or "" until the fence has been read; which of
-     * the two records is next; and that record's text. */
+    /* The progress of deleting a test's two records. `doomed` is the ID of that test, or "" until
+     * it has been read from the fence. `is_at_record` is true while the record ID.FENCE is being
+     * deleted, and false for the fence. `doomed_text` is the current value of the record to
+     * delete. */
     char doomed[NAME_SIZE];
     bool is_at_record;
     char doomed_text[DRIVER_FENCE_MAX];
@@ -87,6 +97,8 @@ static bool is_deleting(const struct selftest *test) {
     return test->check == SELFTEST_LEFTOVERS || test->check == SELFTEST_CLEANUP;
 }
 
+/* Writes the test's TXT value with this version to `to`, and returns it. Returns NULL for
+ * ABSENT. */
 static const char *text_of(const struct selftest *test, int version, char to[DRIVER_FENCE_MAX]) {
     (void)snprintf(to, DRIVER_FENCE_MAX, SELFTEST_MARK "/%s/1.%d/0", test->plan.id, version);
     return version == ABSENT ? NULL : to;
@@ -99,8 +111,9 @@ static struct driver_target fence_target(const struct selftest *test) {
                                   .zone = {.spec = test->plan.zone, .is_background = true}};
 }
 
-/* Drivers create and delete only fences. So for those two changes, the record of the test `id`
- * poses as a fence. */
+/* Returns a target that presents the record of the test `id` to the driver as if it were a fence.
+ * This is needed to create and delete the record, because drivers can create and delete only
+ * fences. */
 static struct driver_target record_target(const struct selftest *test, const char *id) {
     struct driver_target target = fence_target(test);
     target.zone.spec.fence_name[0] = '\0';
@@ -108,7 +121,7 @@ static struct driver_target record_target(const struct selftest *test, const cha
     return target;
 }
 
-/* The fence and the record together, as a move has them. */
+/* Returns a target with both the test's fence and its record, like the target of a real move. */
 static struct driver_target move_target(const struct selftest *test) {
     struct driver_target target = fence_target(test);
     struct driver_record_key *record = &target.zone.records[target.zone.record_count++];
@@ -117,7 +130,8 @@ static struct driver_target move_target(const struct selftest *test) {
     return target;
 }
 
-/* The read lists what the zone has at the domain. The record's type doesn't matter. */
+/* Returns a target whose read lists the zone's records at the test's domain. The record type given
+ * here doesn't matter. */
 static struct driver_target domain_target(const struct selftest *test) {
     struct driver_target target = fence_target(test);
     struct driver_record_key *record = &target.zone.records[target.zone.record_count++];
@@ -149,6 +163,7 @@ static void cancel_queries(struct poller *poller) {
 }
 
 static void begin_check(struct selftest *test, enum selftest_check check) {
+    assert(check < SELFTEST_CHECK_COUNT);
     test->check = check;
     test->check_began_ms = poller_now_ms(&test->poller);
     test->tries = 0;
@@ -162,8 +177,10 @@ static void begin_check(struct selftest *test, enum selftest_check check) {
     go_on(test);
 }
 
-/* After a failure only the cleanup follows, and not even that if nothing was created yet. Late name
- * servers don't hinder the other checks, so those still run. */
+/* Records the result of the current check, and starts the next check. After a failure, the test
+ * skips to the cleanup, or ends at once if it hasn't created any record yet. The exception is name
+ * servers that are slow to show the change: they don't affect the remaining checks, so those still
+ * run. */
 static void end_check(struct selftest *test, enum selftest_finding finding, const char *detail) {
     struct selftest_result *result = result_of(test, test->check);
     bool stops = finding >= SELFTEST_FIRST_FAILURE &&
@@ -192,7 +209,8 @@ static void note_time(struct selftest *test, uint64_t from_ms, uint64_t to_ms) {
     result_of(test, test->check)->took_ms = to_ms - from_ms;
 }
 
-/* The zone is as it was before the last change was sent. */
+/* Handles a read that shows that the last change has had no effect. Depending on the provider's
+ * reply to the change, reads again, sends the change again, or fails the check. */
 static void handle_no_effect(struct selftest *test) {
     const struct driver_sent *sent = &test->sent;
     bool is_refused = sent->reply == DRIVER_REPLY_REFUSED && !sent->retry_later;
@@ -238,7 +256,8 @@ static void send_change(struct selftest *test, const struct driver_target *targe
     driver_send(driver_of(test), target, change, on_sent, test);
 }
 
-/* The change has no fence_form, so it matches only a record that is exactly as a test wrote it. */
+/* Sends the deletion of a test's record or fence. The change has no `fence_form`, so it succeeds
+ * only if the record is still exactly as a test wrote it. */
 static void send_deletion(struct selftest *test) {
     const struct driver_target target = doomed_target(test);
     send_change(test, &target, &(struct driver_change){.fence_before = test->doomed_text});
@@ -246,6 +265,7 @@ static void send_deletion(struct selftest *test) {
 
 static void send_trial(struct selftest *test) {
     const struct trial *trial = &trials[test->check];
+    assert(trial->is_sent);
     char before[DRIVER_FENCE_MAX], after[DRIVER_FENCE_MAX], diff[ZONE_DIFF_MAX];
     struct driver_target target = move_target(test);
     struct driver_change change = {.fence_before = text_of(test, trial->expects.fence, before),
@@ -305,6 +325,7 @@ static void judge_trial(struct selftest *test, const struct driver_reading *read
         end_check(test, SELFTEST_STALE_ACCEPTED, "");
     } else if (is_right && (!trial->is_stale || is_refused)) {
         if (seen.record != ABSENT) {
+            assert(seen.record >= 0 && (size_t)seen.record < ARRAY_LENGTH(test->states));
             test->states[seen.record] = reading->state;
         }
         end_check(test, SELFTEST_PASSED, "");
@@ -317,7 +338,9 @@ static void judge_trial(struct selftest *test, const struct driver_reading *read
     }
 }
 
-/* The record goes before the fence, because only the fence tells the record's name. */
+/* Decides the next step of deleting a test's records, from a read of one of them. The record is
+ * deleted before the fence, because the record's name can only be learned from the fence's
+ * value. */
 static void judge_deletion(struct selftest *test, const struct driver_reading *reading) {
     struct fence mark;
     bool is_marked = reading->fence_present && fence_parse(reading->fence, SELFTEST_MARK, &mark) &&
@@ -346,15 +369,17 @@ static void judge_deletion(struct selftest *test, const struct driver_reading *r
     }
 }
 
-/* A name exists as soon as there is a record below it, and no wildcard answers for a name that
- * exists (RFC 4592). Below a domain that doesn't exist yet, the test's records could therefore take
- * the domain's answers away from its users. */
+/* Checks that the test's domain already exists. A DNS name exists as soon as there is any record
+ * below it, and wildcards don't apply to names that exist (RFC 4592). So if only a wildcard
+ * answered for the domain, creating the test's records below it would stop the domain from
+ * resolving for its users. */
 static void judge_domain(struct selftest *test, const struct driver_reading *reading) {
     bool exists = zone_listing_has_domain(reading->zone.listing, test->plan.domain);
     end_check(test, exists ? SELFTEST_PASSED : SELFTEST_NO_DOMAIN, "");
 }
 
-/* The pauses grow with the time since the change, so that a time is at most a tenth too long. */
+/* Schedules the next poll for the change. The pause is a tenth of the time since the change, within
+ * fixed bounds, so that a measured delay is overstated by only about 10%. */
 static void poll_again(struct selftest *test) {
     uint64_t pause_ms = (poller_now_ms(&test->poller) - test->changed_ms) / 10;
     pause_ms = pause_ms < 2 * PACE_MS ? 2 * PACE_MS : pause_ms;
@@ -412,8 +437,8 @@ static void on_text(void *context, const char *text) {
     }
 }
 
-/* Asks each name server that hasn't shown the change yet. Returns the finding about the servers, or
- * SELFTEST_NOT_RUN while it is open. */
+/* Queries each name server that hasn't returned the changed record yet. Returns the result of the
+ * check SELFTEST_SERVERS, or SELFTEST_NOT_RUN if it isn't known yet. */
 static enum selftest_finding ask_servers(struct selftest *test) {
     const struct driver_target target = move_target(test);
     struct selftest_report *report = &test->reports[0];
@@ -426,7 +451,9 @@ static enum selftest_finding ask_servers(struct selftest *test) {
     }
     const struct zone_servers *servers = zone_servers_learn(driver_of(test), &target.zone);
     if (servers == NULL && test->check == SELFTEST_SYNC) {
-        return SELFTEST_NOT_RUN; /* the configured server may cache an answer that came too early */
+        /* Don't query the configured DNS server before the change is in sync, because that server
+         * might cache the old answer. */
+        return SELFTEST_NOT_RUN;
     }
     bool is_open = false;
     report->asked_servers = servers == NULL ? 1 : servers->count;
@@ -462,15 +489,18 @@ static void read_zone(struct selftest *test) {
                                         : test->check == SELFTEST_DOMAIN ? domain_target(test)
                                                                          : move_target(test);
     if (test->check == SELFTEST_SYNC) {
-        (void)ask_servers(test); /* they may have the change before the provider says so */
+        /* Start querying the name servers now, because they may have the change before the provider
+         * reports it as in sync. */
+        (void)ask_servers(test);
     }
     poller_begin_request(&test->poller);
     driver_read(driver_of(test), &target, test->check == SELFTEST_SYNC ? test->change_id : "",
                 on_read, test);
 }
 
-/* While a service moves, the test sends nothing. It gives up its checks and ends its report, and
- * cleans up after the move. */
+/* Takes the test's next action. While any service is moving, the test sends nothing: it abandons
+ * its remaining checks, marks its report as finished, and postpones the cleanup until the move has
+ * ended. */
 static void poll_test(struct poller *poller) {
     struct selftest *test = (struct selftest *)poller;
     if (!test->is_running) {
@@ -513,8 +543,8 @@ struct selftest *selftest_create(const struct poller_options *options,
     return test;
 }
 
-/* An earlier failure to list the zone's name servers says nothing about them now, so the test waits
- * for a new attempt. */
+/* Clears any earlier failure to fetch the list of the zone's name servers. That failure may be out
+ * of date, so the test should wait for the result of a new attempt. */
 static void learn_servers_anew(struct selftest *test) {
     const struct driver_target target = move_target(test);
     struct zone_servers *servers = zone_servers_learn(driver_of(test), &target.zone);

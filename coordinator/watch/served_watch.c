@@ -1,7 +1,7 @@
-/* Asks DNS where a service's users are sent, and requests its `public_url` there (see
- * watch/served_watch.h). Each round first asks the name servers for the URL's records, and then
- * makes the request with the values of their answers. For a family without a record, the request
- * looks the URL's host up with the node's resolver. */
+/* Asks DNS where a service's users are sent, and requests the service's `public_url` there (see
+ * watch/served_watch.h). Each round first queries the name servers for the URL's records, and then
+ * sends the request to the addresses or names in their answers. If the spec has no record for an
+ * address family (IPv4 or IPv6), the request resolves the URL's host with the node's resolver. */
 #include "watch/served_watch.h"
 
 #include <assert.h>
@@ -13,25 +13,27 @@
 #include "base/text.h"
 #include "driver/zone.h"
 
-#define ROUNDS_MAX 16 /* at once; each needs one socket */
+#define ROUNDS_MAX 16 /* the limit on concurrent rounds; each round needs one socket */
 
-/* While users aren't served or DNS gives no usable answer, although there is neither an outage nor
- * a move, the round is repeated after this time at the latest. */
+/* The longest pause between rounds while users aren't served or DNS gives no usable answer. During
+ * an outage or a move, rounds are repeated without this pause. */
 #define UNSERVED_AGAIN_MS 5000
 
-/* The parts of a service's state for which a result holds. */
+/* The parts of a service's state on which a result depends. If any of them changes, the result is
+ * discarded. */
 struct moment {
     uint64_t epoch, outage_wall_ms;
     uint32_t active;
 };
 
-/* One round of questions about a service. */
+/* One test of a service: the DNS queries for its records, followed by a request for its URL. */
 struct round {
     struct zone_answer_query *query; /* NULL unless a name server is being asked */
     struct url_request *request;     /* NULL unless the URL is being requested */
     uint64_t began_ms;
     uint32_t record; /* the index of the record that is being asked for */
-    /* The answers' values for each family, or "" where the URL's host is to be looked up. */
+    /* For each address family, the values in the name server's answer. If this is "", the request
+     * resolves the URL's host itself. */
     char values[URL_FAMILY_COUNT][DNS_NAME_SIZE];
     bool is_asked[URL_FAMILY_COUNT], leads_to_active[URL_FAMILY_COUNT];
     bool has_requested;
@@ -88,9 +90,12 @@ conclude(struct watched *watched, enum served_result result, const char *format,
     const struct service *service = &state_of(watched)->services[watched->service];
     bool is_urgent = service->outage.began_wall_ms != 0 || execution_is_moving(&service->execution);
     uint64_t pause_ms = poller->options.every_ms;
-    /* A site that refuses the nodes may do so for ever, and must not get more requests for it. */
+    /* Retry sooner if users aren't served, or if DNS gave no usable answer. Don't do so after an
+     * inconclusive request: a site may block the nodes permanently, and shouldn't get extra
+     * requests because of that. */
     bool hurries = result == SERVED_NO || !watched->round.has_requested;
-    /* One lost packet must not put a caution into a healthy `status`. */
+    /* Outside an outage or a move, store a new bad result only if a second try also fails, so that
+     * one lost packet doesn't put a warning into a healthy `status`. */
     watched->is_second_try = !watched->is_second_try && !is_urgent && result != SERVED_YES &&
                              result != watched->facts.result;
     if (is_urgent || watched->is_second_try) {
@@ -113,6 +118,7 @@ conclude(struct watched *watched, enum served_result result, const char *format,
 
 static void on_requested(void *context, const struct url_finding findings[URL_FAMILY_COUNT]) {
     struct watched *watched = context;
+    assert(watched->watch->round_count > 0);
     watched->round.request = NULL;
     watched->watch->round_count--;
     if (!is_current(watched)) {
@@ -121,8 +127,9 @@ static void on_requested(void *context, const struct url_finding findings[URL_FA
     const struct spec_public_url *url = &spec_of(watched)->public_url;
     enum url_family family = url_deciding_family(findings);
     bool is_in_active = watched->round.leads_to_active[family];
-    /* The node's earlier requests went to the record's values, or without a record to the URL's
-     * host. They say nothing about any other address. */
+    /* Whether this node's earlier requests have succeeded is relevant only if this request went to
+     * the same place. Those requests (url_watch.c) went to the record's values in the spec or, if
+     * there is no record, to the URL's host. */
     enum url_history before =
         is_in_active || url->record[0] == '\0'
             ? url_watch_history(watched->watch->regions, watched->service, watched->moment.active)
@@ -138,6 +145,7 @@ static void on_requested(void *context, const struct url_finding findings[URL_FA
 }
 
 static void request_url(struct watched *watched) {
+    assert(!is_in_round(watched));
     const struct spec_public_url *url = &spec_of(watched)->public_url;
     const char *destinations[URL_FAMILY_COUNT];
     for (unsigned family = 0; family < URL_FAMILY_COUNT; family++) {
@@ -154,17 +162,19 @@ static void request_url(struct watched *watched) {
 
 static void ask_next_record(struct watched *watched);
 
-/* A public and a private zone may have the same name. As in url_destination, only the first record
- * of each family counts. */
+/* Returns true if this round still has to query the record for this address family. A public and a
+ * private zone may both have a record with the URL's name. As in url_destination, only the first
+ * record of each family is used. */
 static bool is_wanted(const struct watched *watched, const struct spec_record *record,
                       enum url_family family) {
     return !watched->round.is_asked[family] &&
            url_record_leads_users(spec_of(watched), record, family);
 }
 
-/* Whether a request at the answer's values would show what users of the active region get. The
- * answer for an alias may match no region, because its target has many addresses. And users do
- * without an AAAA record. */
+/* Returns true if the round can go on to request the URL after this DNS answer. Normally the answer
+ * must match the active region. For an alias, any values are accepted, because its target has many
+ * addresses and may match no region. An empty answer is accepted only for an AAAA record, because
+ * users then fall back to IPv4. */
 static bool is_usable(const struct spec_record *record, const struct dns_answers *answers) {
     if (answers->values[0] == '\0') {
         return text_equal(record->type, "AAAA");
@@ -172,9 +182,9 @@ static bool is_usable(const struct spec_record *record, const struct dns_answers
     return answers->result == ANSWERS_RIGHT || record->kind == RECORD_ALIAS;
 }
 
-/* Whether an answer with another region is to be expected, and harms nobody. Without an outage, the
- * old region still serves during a move, and while a resolver or secondary may repeat its old
- * answer. */
+/* Returns true if a DNS answer that still points to another region is expected and harmless. That
+ * is so if the service has no outage, so that the old region still serves, and either a move is
+ * under way or a resolver or secondary server may still hold the old answer. */
 static bool may_lag(const struct watched *watched, const struct dns_answers *answers) {
     const struct service *service = &state_of(watched)->services[watched->service];
     uint64_t expiry_wall_ms =
@@ -254,7 +264,8 @@ static struct served_facts no_result_yet(const struct service *service) {
         .result = SERVED_NOT_YET, .epoch = service->epoch, .active = service->active};
 }
 
-/* Returns the service's entry. Its result and its round are dropped if they are out of date. */
+/* Returns the service's entry, which is created if necessary. If the entry is out of date, its
+ * result is discarded and any round under way is cancelled. */
 static struct watched *follow_service(struct served_watch *watch, uint32_t index) {
     const struct service *service = &poller_state(&watch->poller)->services[index];
     struct watched *watched = watch->services[index];

@@ -1,6 +1,7 @@
 /* Judges what the inspector has read of a zone, replica set or latch (see target_judge.h). */
 #include "target_judge.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -20,8 +21,8 @@
  * because otherwise the next move would be refused.
  *
  * If the fence is wrong, the function writes a description and a remedy to `finding`. */
-static bool fence_is_right(const struct state *state, const struct service *service, bool of_set,
-                           const struct driver_reading *reading, struct inspection *finding) {
+static bool judge_fence(const struct state *state, const struct service *service, bool of_set,
+                        const struct driver_reading *reading, struct inspection *finding) {
     struct fence fence;
     bool ours = reading->fence_present && fence_parse(reading->fence, state->cluster, &fence) &&
                 text_equal(fence.service, service->name);
@@ -70,6 +71,7 @@ static bool fence_is_right(const struct state *state, const struct service *serv
  * records are wrong. */
 static void describe_elsewhere(const struct zone_target *target, uint32_t records,
                                struct inspection *finding) {
+    assert(records != 0);
     char fence[REASON_SIZE];
     uint32_t first = 0;
     memcpy(fence, finding->words, sizeof fence);
@@ -145,14 +147,14 @@ static void judge_latch(const struct state *state, uint32_t s, const struct driv
         (void)snprintf(finding->words, sizeof finding->words, "is and should be: %s", diff);
         return;
     }
-    finding->facts.result = fence_is_right(state, &state->services[s], false, reading, finding)
+    finding->facts.result = judge_fence(state, &state->services[s], false, reading, finding)
                                 ? TARGET_RIGHT
                                 : TARGET_FOREIGN;
 }
 
 /* Checks whether another service or another tool keeps removing this service's fence from the
- * replica set. Adopting the service again wouldn't help then, because the fence would be removed
- * again. So the function changes the finding to advise a change of the spec instead. */
+ * replica set. If so, changes the finding to advise a change of the spec. Adopting the service
+ * again wouldn't help, because the fence would be removed again. */
 static void blame_neighbour(const struct state *state, uint32_t s,
                             const struct driver_reading *reading, struct inspection *finding) {
     uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
@@ -179,7 +181,7 @@ void target_judge_reading(const struct state *state, uint32_t s, uint32_t target
         judge_latch(state, s, target, reading, finding);
         return;
     }
-    bool fenced = fence_is_right(state, service, of_set, reading, finding);
+    bool fenced = judge_fence(state, service, of_set, reading, finding);
     finding->facts.result = fenced ? TARGET_RIGHT : TARGET_FOREIGN;
     if (of_set) {
         finding->facts.write_concern = relevant_write_concern(service, reading);

@@ -10,24 +10,26 @@
 #include "base/text.h"
 #include "poller/reach_record.h"
 
-#define REQUESTS_MAX 8 /* at once */
+#define REQUESTS_MAX 8 /* the limit on concurrent requests */
 
-/* A failing region is tried again after this time at the latest, so that `ready` soon shows that a
- * fault was mended. */
+/* A failing region is retried after at most this time, so that `noctuactl ready` soon shows when
+ * the fault has been fixed. */
 #define FAILING_AGAIN_MS 10000
 
-/* If the requests fail for this long although the service has no outage, the node no longer counts
- * on them. A firewall may have been closed since they last worked. */
+/* If requests keep failing for this long while the service has no outage, the node forgets that
+ * they ever succeeded. A firewall may have started to block this node since then, so its failures
+ * no longer show that users are affected. */
 #define DISTRUST_AFTER_MS (UINT64_C(10) * 60 * 1000)
 
-/* Whether this node's requests have worked. It outlasts a move and a new spec. */
+/* Records whether a particular request from this node has succeeded before. The record is kept
+ * across moves and changes of the spec. */
 struct history {
-    uint64_t id;               /* says what is requested, and where (identify_request) */
+    uint64_t id;               /* a hash of the request and its destination (identify_request) */
     uint64_t failing_since_ms; /* 0 unless the last request failed while there was no outage */
     bool has_worked;
 };
 
-/* The tries of one service in one region. */
+/* The schedule and latest findings of the requests for one service in one region. */
 struct trial {
     struct url_watch *watch;
     struct url_request *request; /* NULL unless a request is under way */
@@ -35,7 +37,7 @@ struct trial {
     struct history history;
     uint64_t due_ms;
     uint32_t service, region;
-    bool was_active; /* the region's role, for which the findings were made */
+    bool was_active; /* whether the region was active when the findings were made */
     bool is_second_try;
 };
 
@@ -74,7 +76,9 @@ static bool has_new_failure(const struct trial *trial,
     return has;
 }
 
-/* Without a record, the requests of all regions go to the URL's host, and so have the same ID. */
+/* Returns a hash that identifies the request for a service in a region: its URL, its expectations
+ * and its destination. If `public_url` has no record, the requests for all regions go to the URL's
+ * host, and so get the same ID. */
 static uint64_t identify_request(const struct spec *spec, uint32_t service, uint32_t region) {
     const struct spec_service *of = &spec->services[service];
     const struct spec_public_url *url = &of->public_url;
@@ -98,7 +102,8 @@ static uint64_t identify_request(const struct spec *spec, uint32_t service, uint
     return id;
 }
 
-/* Copies the history to every trial with its ID. */
+/* Copies the history to every trial that makes the same request, that is, whose history has the
+ * same ID. */
 static void share_history(struct url_watch *watch, struct history history) {
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
         for (uint32_t r = 0; watch->trials[s] != NULL && r < watch->region_count; r++) {
@@ -129,6 +134,7 @@ static void on_done(void *context, const struct url_finding findings[URL_FAMILY_
     struct trial *trial = context;
     struct url_watch *watch = trial->watch;
     uint64_t now_ms = poller_now_ms(&watch->poller);
+    assert(watch->request_count > 0);
     uint64_t every_ms = watch->poller.options.every_ms;
     trial->request = NULL;
     watch->request_count--;
@@ -151,7 +157,8 @@ static void on_done(void *context, const struct url_finding findings[URL_FAMILY_
 
 /* --- the requests --- */
 
-/* Returns whether the trial's region is to be tried, and with which effort and destinations. */
+/* Returns true if a request should be sent to the trial's region. Also returns how thorough the
+ * request must be, and its destination for each address family. */
 static bool plan_request(const struct trial *trial, enum url_effort *ret_effort,
                          const char *ret_destinations[URL_FAMILY_COUNT]) {
     const struct state *state = poller_state(&trial->watch->poller);
@@ -200,8 +207,9 @@ static void start_due_requests(struct url_watch *watch) {
     }
 }
 
-/* Creates the service's trials if they are missing. A region that has become active, or a standby,
- * may have to answer differently now, so its findings are dropped and it is tried at once. */
+/* Creates the service's trials if they don't exist yet. If a region has changed from standby to
+ * active or back, a different answer may be expected of it, so its findings are discarded and a new
+ * request is due at once. */
 static void follow_service(struct url_watch *watch, uint32_t service) {
     const struct state *state = poller_state(&watch->poller);
     uint32_t active = active_region(state, service);
@@ -261,7 +269,9 @@ static void drop_trials(struct url_watch *watch, bool goes_on) {
     }
 }
 
-/* The findings outlast a change of leader. A new leader needs them to judge its own requests. */
+/* Replaces the trials if the spec has changed. The poller also calls this after a change of leader,
+ * but the trials are kept then, because a new leader needs their history to judge its own requests
+ * (served_watch.c). */
 static void forget_old_spec(struct poller *poller) {
     if (!poller_has_current_spec(poller)) {
         drop_trials((struct url_watch *)poller, true);

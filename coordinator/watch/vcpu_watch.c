@@ -21,7 +21,7 @@ struct quota {
     struct vcpu_reading reading;
     uint64_t due_ms;   /* CLOCK_BOOTTIME before which the quota isn't read again */
     bool is_wanted;    /* the quota waits to be read */
-    bool asks_default; /* the next request is for AWS's default */
+    bool asks_default; /* the next request is for AWS's default value of the quota */
 };
 
 struct vcpu_watch {
@@ -58,8 +58,9 @@ const struct vcpu_reading *vcpu_watch_want(struct vcpu_watch *watch, const struc
     return &quota->reading;
 }
 
-/* A quota depends on neither the spec nor the leader, so every answer counts. After a failure that
- * may pass, the last value stays, and the next attempt comes sooner. */
+/* Stores the answer. It is valid even if the spec or the leader has changed, because a quota
+ * depends on neither. After a failure that may be temporary, the last value is kept, and the next
+ * read is due after `inspect.every` instead of READ_EVERY_MS. */
 static void on_quota_read(void *context, enum vcpu_outcome outcome, uint32_t vcpus) {
     struct vcpu_watch *watch = context;
     struct quota *quota = watch->asked;
@@ -76,8 +77,8 @@ static void on_quota_read(void *context, enum vcpu_outcome outcome, uint32_t vcp
     poller_continue_in(&watch->poller, VCPU_WATCH_GAP_MS);
 }
 
-/* Takes the quota that has been due for longest, so that one which keeps failing holds up no
- * other. */
+/* Requests the wanted quota that has been due longest, so that a quota whose reads keep failing
+ * can't starve the others. */
 static void read_next_quota(struct poller *poller) {
     struct vcpu_watch *watch = (struct vcpu_watch *)poller;
     struct quota *next = NULL;

@@ -1,6 +1,6 @@
-/* `backups` of a service: where in S3 they are, and how often a new one is due
- * (docs/topics/runbooks.md#watching-backups).
- */
+/* Reads a service's key `backups`, which says where in S3 the backups are stored and how often a
+ * new one is due (docs/topics/runbooks.md#watching-backups). */
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -34,7 +34,7 @@ static const struct value_row backup_rows[] = {
 };
 const struct value_table spec_backup_keys = {backup_rows, ARRAY_LENGTH(backup_rows), "a backup"};
 
-/* Also takes the form of the AWS CLI, s3://BUCKET/PREFIX. */
+/* Reads the key `s3`, which is BUCKET/PREFIX or, as in the AWS CLI, s3://BUCKET/PREFIX. */
 static void read_place(const struct service_reader *s, const struct yaml_node *node,
                        struct spec_backup *backup) {
     const char *text = reader_plain_text(s, node, "s3");
@@ -109,7 +109,7 @@ static void read_min_size(const struct service_reader *s, const struct yaml_node
                           struct spec_backup *backup) {
     static const struct value_row share = {"min_size", VALUE_PERCENT, AT(min_size_percent)};
     backup->min_size_percent = 50;
-    /* Released specs may leave the value empty, which keeps the default. */
+    /* An empty value keeps the default. It must stay valid, because released versions accept it. */
     const char *text = yaml_is_null(node) ? NULL : reader_text(s, node, "min_size");
     if (text == NULL) {
         return;
@@ -127,6 +127,7 @@ static void read_min_size(const struct service_reader *s, const struct yaml_node
 }
 
 static void read_one(const struct service_reader *s, const struct yaml_node *node) {
+    assert(s->service->backup_count < BACKUP_MAX);
     struct spec_backup *backup = &s->service->backups[s->service->backup_count++];
     value_read_name(node, "a backup", backup->name, s->findings);
     if (!value_table_read(&spec_backup_keys, node, node, backup, s->findings)) {

@@ -1,5 +1,6 @@
-/* Reads a check's key `json`: the fields of a JSON body, and the values that they must have. They
- * are stored as lines of a path, a tab and a value, as in "checks.0.status\tUP\n". */
+/* Reads a check's key `json`, which lists fields of a JSON response and their expected values. Each
+ * field is stored as one line that has its path, a tab and its value, as in
+ * "checks.0.status\tUP\n". */
 #include "reader.h"
 
 #include <string.h>
@@ -10,9 +11,9 @@ static bool is_one_line(const char *text) {
     return text_is_line(text) && strchr(text, '\t') == NULL;
 }
 
-/* Appends a key to a path, and writes an index such as "[0]" as ".0". Returns false if the key has
- * an empty name, or the syntax of JSONPath or jq. A path that is too long is cut, and then leaves
- * no room for its value. */
+/* Appends a key to a dotted path, and converts an index such as "[0]" to ".0". Returns false if the
+ * key has an empty component, or uses the syntax of JSONPath or jq. A path that is too long is
+ * truncated here; read_value then reports the error, because the value no longer fits. */
 static bool extend_path(char path[JSON_FIELDS_SIZE], const char *key) {
     if (text_starts_with(key, "$.") || text_starts_with(key, "$[") || !is_one_line(key)) {
         return false;
@@ -54,8 +55,8 @@ static bool read_value(const struct service_reader *s, struct spec_check *check,
     return true;
 }
 
-/* Stops at the first mistake, and returns false then. Recurses as deep as the tree is:
- * YAML_DEPTH_MAX. */
+/* Reads the fields of a mapping, recursing into nested mappings. `parent` is the mapping's path.
+ * Returns false at the first error. The recursion is at most YAML_DEPTH_MAX deep. */
 static bool read_fields(const struct service_reader *s, struct spec_check *check,
                         const struct yaml_node *mapping, const char *parent) {
     if (mapping->kind != YAML_MAPPING || mapping->first == NULL) {

@@ -1,6 +1,6 @@
-/* Warns of values that Noctua takes letter by letter, although they look like a variable, a regular
- * expression, a comparison, a reference to a secret, or the word for "nothing". doubts.c calls
- * these functions for each value of a spec. */
+/* Warns about values that Noctua takes literally, although they look like a variable, a regular
+ * expression, a comparison, a reference to a secret, or the keyword `none`. doubts.c calls these
+ * functions for each value of a spec. */
 #include "reader.h"
 
 #include <stdio.h>
@@ -8,7 +8,8 @@
 
 enum { VARIABLE = 1, EXPRESSION = 2, SECRET = 4, NOTHING = 8 };
 
-/* The keys whose values are plain text, and what each may be mistaken for. */
+/* The keys whose values are taken literally, each with the kinds of special syntax that a user
+ * might wrongly expect it to support. */
 static const struct literal {
     const char *key;
     unsigned mistaken_for;
@@ -24,8 +25,9 @@ static const struct literal {
     {"on", NOTHING},
 };
 
-/* Finds $NAME or ${NAME} with a name that is replaced in other keys. Any other name is probably
- * meant as it stands, like the "$ref" of a JSON body. */
+/* Searches the text for $NAME or ${NAME}, where NAME is a variable that other keys do expand:
+ * `region`, `service` or one of the `inputs`. Other names are ignored, because they are probably
+ * meant literally, like "$ref" in a JSON body. */
 static bool find_variable(const char *text, const struct yaml_node *inputs, char name[NAME_SIZE]) {
     for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
         const char *begin = at + 1 + (at[1] == '{');
@@ -38,7 +40,8 @@ static bool find_variable(const char *text, const struct yaml_node *inputs, char
     return false;
 }
 
-/* Only forms that hardly occur in a response or in a file's name count. */
+/* Returns true if the text looks like a regular expression. To avoid false warnings, the test uses
+ * only patterns that rarely occur in an HTTP response or a file name. */
 static bool is_like_expression(const char *text) {
     static const char *const signs[] = {".*", ".+", "\\s", "\\d", "\\w", "\\.", "(?i)", "[0-9]"};
     size_t length = strlen(text);
@@ -106,7 +109,9 @@ void doubt_field(const struct yaml_node *node, const char *key, struct spec_find
                      "patterns here; test a field that has one right value",
                      name, node->text);
     }
-    /* In the headers that always hold secrets, check.c has made an error of this form. */
+    /* Warn about a value such as "Bearer file:token". For headers that always hold secrets, such as
+     * Authorization, check.c has already reported this as an error, so don't warn after an
+     * error. */
     if (text_equal(key, "headers") && blank != NULL && is_like_secret(blank + 1) &&
         findings->error_count == 0) {
         find_warning(findings, node,

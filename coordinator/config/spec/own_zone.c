@@ -1,6 +1,6 @@
-/* Reads the keys of an own zone, which is a zone whose primary server takes signed dynamic updates
- * (docs/topics/dns.md#an-own-zone), and refuses what only Route 53 can do. dns.c reads the keys
- * that all zones have. */
+/* Reads the spec's keys for an "own zone": a zone on the user's own name server, which accepts
+ * signed dynamic updates (docs/topics/dns.md#an-own-zone). Keys that only Route 53 supports are
+ * refused. dns.c reads the keys that all kinds of zones share. */
 #include "reader.h"
 
 #include <arpa/inet.h>
@@ -29,7 +29,8 @@ static void read_name(const struct service_reader *s, const struct yaml_node *no
     }
 }
 
-/* Stores the server as HOST:PORT. An IPv6 address needs its brackets only before a port. */
+/* Reads the key `server`, and stores it as HOST:PORT. In the spec, an IPv6 address needs brackets
+ * only if a port follows it. */
 static void read_server(const struct service_reader *s, const struct yaml_node *node,
                         struct spec_zone *zone) {
     const char *text = reader_plain_text(s, node, "server");

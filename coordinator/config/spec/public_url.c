@@ -1,5 +1,5 @@
-/* Reads a service's `public_url`, the URL that its users open, and finds the record that leads them
- * to a region (docs/topics/http.md#the-public-url). */
+/* Reads a service's `public_url`, the URL that its users open, and determines which of the
+ * service's DNS records directs that URL to a region (docs/topics/http.md#the-public-url). */
 #include <string.h>
 
 #include "reader.h"
@@ -21,8 +21,9 @@ static const struct value_row url_rows[] = {
 };
 const struct value_table spec_public_url_keys = {url_rows, ARRAY_LENGTH(url_rows), "`public_url`"};
 
-/* Stores the URL and its host. Returns false after a finding. No finding repeats the URL, because
- * it may hold a password. */
+/* Parses the URL, and stores it and its host in the service. Returns false if the URL is invalid,
+ * after reporting an error. The error messages don't quote the URL, because it may contain a
+ * password. */
 static bool read_url(const struct service_reader *s, const struct yaml_node *node,
                      struct url *ret_parts) {
     struct spec_public_url *url = &s->service->public_url;
@@ -49,6 +50,8 @@ static bool read_url(const struct service_reader *s, const struct yaml_node *nod
     return true;
 }
 
+/* Returns true if the service has a record other than TXT with this name. If `name` is NULL, any
+ * name matches. */
 static bool has_address_record(const struct spec_service *service, const char *name) {
     bool has = false;
     for (uint32_t i = 0; i < service->record_count; i++) {
@@ -59,8 +62,9 @@ static bool has_address_record(const struct spec_service *service, const char *n
     return has;
 }
 
-/* Stores the name of the service's record that answers for `name`: the record of that very name, or
- * else the nearest wildcard above it. Returns false if there is neither. */
+/* Finds the service's record that DNS would use to answer a query for `name`, and stores its name
+ * in public_url.record. That is the record with exactly this name, or else the closest wildcard
+ * record that covers it. Returns false if there is neither. */
 static bool take_record(const struct service_reader *s, const char *name) {
     char candidate[DNS_NAME_SIZE];
     (void)TEXT_COPY(candidate, name);
@@ -94,7 +98,9 @@ static void read_record_key(const struct service_reader *s, const struct yaml_no
     }
 }
 
-/* Whether the spec says that a standby doesn't answer users until it is active. */
+/* Returns true if the spec implies that a standby doesn't serve users until it becomes active: the
+ * service uses leases, has a standby with no copies, or has a critical check that skips the
+ * standby. */
 static bool has_idle_standby(const struct spec_service *service) {
     bool is_idle = service->policy.lease_ms > 0;
     for (uint32_t i = 0; i < service->capacity_count; i++) {

@@ -1,8 +1,10 @@
-/* Finds the values of a valid record that Route 53 would refuse, that lead nowhere, or between
- * which a move has no effect (config/name_findings.h). Nothing is looked up, and a rule applies
- * only if it is certain without the zone. Source: Route 53 API reference, AliasTarget. */
+/* Warns about record values that are valid in a spec, but won't work: Route 53 would refuse them,
+ * they resolve to nothing, or a move between them has no effect (config/name_findings.h). This file
+ * makes no DNS look-ups, so it reports only problems that are certain from the spec alone. Source:
+ * Route 53 API reference, AliasTarget. */
 #include "config/name_findings.h"
 
+#include <assert.h>
 #include <arpa/inet.h>
 #include <string.h>
 
@@ -26,9 +28,10 @@ static const char *last_label(const char *name) {
     return dot == NULL ? name : dot + 1;
 }
 
-/* Returns another region whose alias has the same zone_id, although the two targets are endpoints
- * in different regions of AWS. Returns NONE_INDEX if there is none, or if that region's id is known
- * to be wrong, which explains the match. */
+/* Looks for an earlier region of the spec whose alias has the same zone_id as this region's,
+ * although the two aliases point to endpoints in different AWS regions. Returns that region, or
+ * NONE_INDEX. Skips regions whose correct ID Noctua knows, because judge_zone_id checks those
+ * against the known ID. */
 static uint32_t find_same_zone_id(const struct judged *judged, uint32_t region) {
     const struct spec_record_value *value = &judged->record->value[region];
     char own[NAME_SIZE], others[NAME_SIZE];
@@ -43,8 +46,8 @@ static uint32_t find_same_zone_id(const struct judged *judged, uint32_t region) 
     return NONE_INDEX;
 }
 
-/* Returns why the alias's zone_id can't be that of its target, or NULL if it may be. This is for
- * targets whose hosted zone Noctua doesn't know. */
+/* Checks an alias whose target has a hosted zone that Noctua doesn't know. Returns the reason why
+ * the alias's zone_id must be wrong, or NULL if it may be right. */
 static const char *why_not_zone_of_target(const struct judged *judged, uint32_t region) {
     const struct spec_record *record = judged->record;
     const struct spec_record_value *value = &record->value[region];
@@ -55,7 +58,9 @@ static const char *why_not_zone_of_target(const struct judged *judged, uint32_t 
                    : "an alias can't lead into another of your zones; write this zone's id, or "
                      "use `cname`";
     }
-    /* A private zone may be a top-level domain, such as "internal". */
+    /* The alias names the record's own zone, so its target must be in that zone. Compare only the
+     * last labels of the two names, because a private zone may be a whole top-level domain, such as
+     * "internal". */
     if (is_own_zone && (alias_target_kind(value->text) != ALIAS_TARGET_OTHER ||
                         !text_equal(last_label(value->text), last_label(record->name)))) {
         return "that is the record's own zone; write the id that AWS gives for the target";
@@ -127,8 +132,9 @@ static void judge_target(const struct judged *judged, uint32_t region) {
     }
 }
 
-/* Whether the name is certainly the apex of its zone. A name such as "shop.internal" needn't be,
- * because a private zone may be a top-level domain. */
+/* Returns true if the name is a registered domain such as "example.com", and so must be the apex of
+ * its zone. A name such as "shop.internal" doesn't count, because its private zone may be the
+ * top-level domain "internal". */
 static bool is_registered_domain(const char *name) {
     const char *top = last_label(name);
     return reader_domain(name) == name && reader_wildcard_parent(name) == NULL &&
@@ -136,7 +142,8 @@ static bool is_registered_domain(const char *name) {
             text_equal(top, "org"));
 }
 
-/* Judges a move between the service's home and one of its targets. */
+/* Adds a warning if a move from the service's home region to the region `to` wouldn't send the
+ * record's users anywhere else. */
 static void judge_move(const struct judged *judged, uint32_t to) {
     const struct spec_record *record = judged->record;
     uint32_t home = judged->service->home;
@@ -168,6 +175,7 @@ static void judge_move(const struct judged *judged, uint32_t to) {
 
 void spec_judge_record(const struct spec *spec, uint32_t service, uint32_t record,
                        struct name_findings *findings) {
+    assert(service < SERVICE_MAX && record < spec->services[service].record_count);
     const struct spec_service *s = &spec->services[service];
     const struct judged judged = {spec, s, &s->records[record], findings};
     if (judged.record->kind == RECORD_CNAME && is_registered_domain(judged.record->name)) {

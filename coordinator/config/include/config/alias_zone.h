@@ -1,7 +1,9 @@
-/* The hosted zone that an alias to an AWS endpoint needs, from the endpoint's DNS name. Pure.
- * Source: AWS General Reference, "Elastic Load Balancing endpoints" (hosted zone ids; they never
- * change for a region); "Getting Started with AWS in China" (CloudFront). Load balancers of the
- * European Sovereign Cloud are not known here: nothing confirms their ids. */
+/* A Route 53 alias record must give the hosted zone ID of its target. These pure functions derive
+ * that ID from the DNS name of an AWS endpoint.
+ *
+ * Sources: AWS General Reference, "Elastic Load Balancing endpoints" (a region's IDs never change);
+ * "Getting Started with AWS in China" (CloudFront). The load balancers of the European Sovereign
+ * Cloud are left out, because no source confirms their IDs. */
 #ifndef CONFIG_ALIAS_ZONE_H
 #define CONFIG_ALIAS_ZONE_H
 
@@ -9,13 +11,15 @@
 
 #include "core/limits.h"
 
-/* dns_name: lower case, with or without a dot at its end. NULL: not known here. */
+/* Returns the hosted zone ID of the endpoint, or NULL if it is unknown. `dns_name` must be in lower
+ * case, and may end with a dot. */
 const char *alias_zone_find(const char *dns_name);
 
-/* The functions below only serve warnings. Their names are in lower case, without a last dot. */
+/* The functions below are used only for warnings. The DNS names passed to them must be in lower
+ * case, without a trailing dot. */
 
 /* Like alias_zone_find, but also knows the regional endpoints of API Gateway. A spec must still
- * give their ids, because nodes of older versions don't know them. */
+ * state the IDs of those endpoints, because nodes with older versions can't derive them. */
 const char *alias_zone_expected(const char *name);
 /* Whether alias_zone_expected returns this id for some name. */
 bool alias_zone_is_known(const char *zone_id);
@@ -27,7 +31,8 @@ enum alias_target_kind {
     ALIAS_TARGET_AWS, /* any other endpoint of AWS */
 };
 enum alias_target_kind alias_target_kind(const char *name);
-/* Finds the region in the name of an endpoint of AWS. Returns false if there is none. */
+/* Extracts the AWS region from the DNS name of an AWS endpoint. Returns false if the name contains
+ * no region. */
 bool alias_target_region(const char *name, char region[NAME_SIZE]);
 
 #endif

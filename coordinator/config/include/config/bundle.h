@@ -30,19 +30,21 @@ struct bundle {
     uint32_t secret_count;
 };
 
-/* Whether a file in the directory `secrets` may have this name. Such a name is no path. */
+/* Returns true if the name is valid for a file in the directory `secrets`. A valid name is a plain
+ * file name, never a path. */
 bool bundle_is_secret_name(const char *name);
 
 void bundle_write(const struct bundle *bundle, struct buffer *out);
 /* Appends each file as an entry of a YAML mapping, indented by two blanks. */
 void bundle_write_files(const struct bundle_file *files, uint32_t count, struct buffer *out);
-/* Appends the text with `indent` blanks before each line. The last line gets its line end. */
+/* Appends the text with `indent` spaces before each line that isn't empty. Adds a final newline if
+ * the text lacks one. */
 void bundle_write_indented(const char *text, int indent, struct buffer *out);
 
-/* Parses a bundle and the configuration in it. `text` needs a NUL after its size_bytes, and is
- * cleaned in place. The texts in `ret` lack their last line's end, and point into `ret_tree`, which
- * the caller finishes, also after a failure. An error's message continues a sentence that begins
- * with the bundle's name. */
+/* Parses a bundle and the node configuration in it. `text` must have a NUL after its `size_bytes`
+ * bytes, and is modified in place. The strings in `ret` have no final newline, and point into
+ * `ret_tree`. The caller must call yaml_tree_finish on `ret_tree`, even after a failure. An error
+ * message has no subject ("is empty"), so the caller puts the bundle's name before it. */
 enum error_code bundle_parse(char *text, size_t size_bytes, struct yaml_tree *ret_tree,
                              struct bundle *ret, struct node_config *ret_config,
                              struct error *error);

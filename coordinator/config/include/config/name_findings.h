@@ -1,9 +1,9 @@
-/* Warnings about the DNS names that a service moves: the reasons why users might not follow a move,
- * or might move without one. They are only shown to people. They refuse nothing, raise no alarm,
- * and never count as a foreign change.
+/* Warnings about the DNS names of a service: reasons why users might not follow a move, or might be
+ * sent to another region without a move. The warnings are only displayed. They don't block any
+ * operation, don't raise an alarm, and never count as a change made by somebody else.
  *
- * spec_judge_record finds what the spec alone shows. driver/zone_survey.h finds what needs the zone
- * or a resolver. */
+ * spec_judge_record finds the problems that the spec alone reveals. driver/zone_survey.h finds
+ * those that require reading the zone or asking a resolver. */
 #ifndef CONFIG_NAME_FINDINGS_H
 #define CONFIG_NAME_FINDINGS_H
 
@@ -16,13 +16,14 @@
 #define NAME_FINDING_SIZE 320
 
 enum name_problem {
-    NAME_LEFT_BEHIND,   /* a record set leads users somewhere, and no move changes that */
+    NAME_LEFT_BEHIND,   /* users are sent somewhere by a record set that no move changes */
     NAME_REFUSED,       /* the provider would refuse a value of the spec */
-    NAME_LEADS_NOWHERE, /* a value of the spec gives users no address */
-    NAME_NO_EFFECT,     /* a move would change the record, and take no user anywhere */
-    /* The provider moves users by itself, before a person or a step that the spec asks for. */
+    NAME_LEADS_NOWHERE, /* a value in the spec doesn't resolve to any address */
+    NAME_NO_EFFECT,     /* a move would change the record, but not where users end up */
+    /* The DNS provider fails over on its own, without waiting for an approval or a step that the
+     * spec requires first. */
     NAME_MOVES_EARLY,
-    /* The provider moves users by itself, but the spec asks for nothing that must come first. */
+    /* The DNS provider fails over on its own, but the spec requires nothing to happen first. */
     NAME_MOVES_ITSELF,
 };
 
@@ -38,24 +39,26 @@ struct name_findings {
     struct name_finding items[NAME_FINDING_MAX];
 };
 
-/* Adds a finding, unless the list has one with the same words. The words become one line of valid
- * UTF-8, so they may quote a zone's content. */
+/* Adds a finding, unless the list already has one with the same text. The text is sanitized to one
+ * line of valid UTF-8, so it can safely quote data from a zone. */
 __attribute__((format(printf, 3, 4))) void name_findings_add(struct name_findings *findings,
                                                              enum name_problem problem,
                                                              const char *format, ...);
 /* Adds all findings of `from`, which may be NULL. */
 void name_findings_merge(struct name_findings *findings, const struct name_findings *from);
 
-/* Adds the findings about one record of a valid spec that need no look-up. `service` and `record`
- * are indexes in the spec. */
+/* Checks one record of a valid spec, and adds the findings that need no DNS look-up. `service` and
+ * `record` are indexes in the spec. */
 void spec_judge_record(const struct spec *spec, uint32_t service, uint32_t record,
                        struct name_findings *findings);
 
-/* Whether the DNS name is `domain` or lies below it. Both are in lower case, without a last dot. */
+/* Returns true if `name` is `domain` or a subdomain of it. Both must be in lower case, without a
+ * trailing dot. */
 bool name_is_within(const char *name, const char *domain);
 
-/* Whether two values of a record lead to the same place. Each has one address or DNS name on each
- * line. Their order, the spelling of an address and a leading "dualstack." don't matter. */
+/* Returns true if two values of a record send users to the same place. A value has one IP address
+ * or DNS name per line. The comparison ignores the order of the lines, different spellings of an
+ * IPv6 address, and the prefix "dualstack.". */
 bool name_values_are_same(const char *a, const char *b);
 
 #endif

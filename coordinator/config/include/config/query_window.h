@@ -1,6 +1,6 @@
-/* Finds out for how long a PromQL query remembers a burst of bad samples. The function is pure, and
- * accepts any text; it doesn't check the query's syntax.
- * Source: Prometheus, "Querying basics" and "Query functions". */
+/* Estimates how long a burst of bad samples keeps affecting the result of a PromQL query. The
+ * function is pure and accepts any text; it doesn't check the query's syntax. Source: Prometheus,
+ * "Querying basics" and "Query functions". */
 #ifndef CONFIG_QUERY_WINDOW_H
 #define CONFIG_QUERY_WINDOW_H
 
@@ -8,9 +8,10 @@
 
 #include "core/spec.h"
 
-/* Returns the time for which the query may keep failing after the burst has ended. That is its
- * longest range, such as [5m]; a subquery's range adds to the ranges inside it. The windows of
- * recording rules are unknown, and count as 0. The result is at most TIME_MAX_MS. */
+/* Returns how long the query may keep failing after a burst of bad samples has ended. This is
+ * normally the query's longest range, such as [5m]. A subquery's range is added to the ranges
+ * inside it. Ranges inside recording rules aren't visible here, and count as 0. The result is at
+ * most TIME_MAX_MS. */
 uint64_t query_window_ms(const struct check_source *source);
 
 #endif

@@ -17,8 +17,8 @@ struct source_alarm {
     char account[NAME_SIZE]; /* from the ARN; "" for a plain name */
 };
 
-/* The reasons why the state of a CloudWatch alarm may not mean what a check takes it to mean.
- * `noctuactl ready` warns of them. They never change a vote. */
+/* Reasons why the state of a CloudWatch alarm may be a poor measure of the service's health.
+ * `noctuactl ready` warns about them. They never change a node's vote. */
 enum source_doubt {
     SOURCE_ACTIONS_DISABLED, /* the alarm has actions, and somebody has switched them off */
     SOURCE_SUPPRESSOR,       /* another alarm suppresses its actions, but not its state */
@@ -26,7 +26,9 @@ enum source_doubt {
     SOURCE_PARTIAL_DATA,
     SOURCE_NOT_EVALUATED,
     SOURCE_IDLE_ALARM, /* it is in ALARM, and a lack of traffic can cause or keep that state */
-    SOURCE_ASKED_LATE, /* the quota keeps the node from asking at the check's interval */
+    /* The API's quota prevents the node from polling the alarm as often as the check's interval
+     * requires. */
+    SOURCE_ASKED_LATE,
     SOURCE_DOUBT_COUNT
 };
 
@@ -35,8 +37,9 @@ struct source_doubts {
     uint32_t hold_s; /* how long ALARM can outlast its cause; 0 if that is unknown */
 };
 
-/* `text` is the name of an alarm in `region`, or an ARN, which names its own region. Returns false
- * if the text begins like an ARN, but is not the ARN of an alarm. */
+/* Parses a reference to a CloudWatch alarm. `text` is either the name of an alarm in `region`, or
+ * an ARN, which includes its own region. Returns false if the text begins like an ARN, but isn't
+ * the ARN of an alarm. */
 bool source_parse_alarm(const char *text, const char *region, struct source_alarm *ret);
 
 #endif

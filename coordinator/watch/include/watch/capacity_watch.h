@@ -21,8 +21,9 @@ struct capacity_watch *capacity_watch_create(const struct poller_options *option
                                              struct driver *const drivers[TARGET_KIND_COUNT]);
 /* From now on, each reading tells `quotas` which vCPU quota the capacity depends on. */
 void capacity_watch_share_pools(struct capacity_watch *watch, struct vcpu_watch *quotas);
-/* Gives the last reading. The arguments are indexes in the current spec. `read_ms` is 0 if this
- * node isn't the leader, or has read nothing under the current spec. */
+/* Fills in `ret` with the latest reading of one capacity in one region. `service`, `capacity` and
+ * `region` are indexes in the current spec. ret->read_ms is 0 if this node isn't the leader, or has
+ * no reading under the current spec. */
 void capacity_watch_find_facts(const struct capacity_watch *watch, uint32_t service,
                                uint32_t capacity, uint32_t region, struct copies_facts *ret);
 

@@ -15,15 +15,17 @@ struct finder;
 struct finder *finder_create(const struct poller_options *options,
                              struct driver *const drivers[TARGET_KIND_COUNT]);
 
-/* Returns the service's whereabouts, or NULL if they are still being read. The caller then asks
- * again soon. The result is valid until the loop's next turn.
+/* Returns what the service's targets show about where it runs. Returns NULL while they are still
+ * being read; the caller should then call again soon. The result is valid until the next iteration
+ * of the event loop.
  *
  * With `wants_fresh`, the targets are read again if the finder has been idle for a few seconds.
- * Otherwise any result will do that was found under the current spec and epoch. */
+ * Otherwise any result from the current spec and epoch is returned. */
 const struct whereabouts *finder_find(struct finder *finder, uint32_t service, bool wants_fresh);
 
-/* Raises the element of each service that awaits adoption to the newest epoch that was found in its
- * fences, so that the adoption's epoch exceeds the epochs of the lost group. */
+/* For each service that awaits adoption, raises epochs[service] to the highest epoch found in the
+ * service's fences. This ensures that the adoption gets a higher epoch than any that the previous,
+ * lost group has used. */
 void finder_raise_epochs(const struct finder *finder, uint64_t epochs[SERVICE_MAX]);
 
 #endif

@@ -1,8 +1,10 @@
-/* Runs `noctuactl selftest` on the leader: tries a zone's fenced changes on two records of its own,
- * through the drivers that moves use (core/selftest.h).
+/* Runs `noctuactl selftest` on the leader. The test checks that a zone accepts and refuses fenced
+ * changes correctly. It uses two temporary records, and the same drivers as a move
+ * (core/selftest.h).
  *
- * One test runs at a time. It needs no client to finish and to delete its records. A node that
- * loses the leadership forgets its tests, and the next test deletes what they left. */
+ * Only one test runs at a time. A test finishes and deletes its records even if the client
+ * disconnects. A node that loses the leadership abandons its test, and the next test deletes any
+ * records that were left behind. */
 #ifndef WATCH_SELFTEST_H
 #define WATCH_SELFTEST_H
 

@@ -1,7 +1,7 @@
-/* Finds out whether users are served. The leader looks the host of a service's `public_url` up as a
- * user would, and requests the URL at the addresses of that answer. It does so at the pace of
- * `inspect.every`, and once a second during a move or an outage. The result is an observation: it
- * never causes or holds a move. */
+/* Finds out whether a service's users are being served. The leader resolves the host of the
+ * service's `public_url` as a user would, and requests the URL from the resulting addresses. It
+ * does so every `inspect.every`, and once a second during a move or an outage. The result is only
+ * an observation, and never starts or blocks a move. */
 #ifndef WATCH_SERVED_WATCH_H
 #define WATCH_SERVED_WATCH_H
 
@@ -16,9 +16,9 @@ struct served_watch *served_watch_create(const struct poller_options *options,
                                          const struct url_client *client,
                                          const struct url_watch *regions,
                                          struct driver *const drivers[TARGET_KIND_COUNT]);
-/* Fills in the newest result for the service with this index in the spec. A result is forgotten
+/* Fills in the latest result for the service with this index in the spec. A result is discarded
  * when the spec, the leader, the service's epoch or its active region changes, and when an outage
- * begins or ends. So it is never older than any of these. */
+ * begins or ends. So the result never dates from before such an event. */
 void served_watch_find(const struct served_watch *watch, uint32_t service,
                        struct served_facts *ret);
 

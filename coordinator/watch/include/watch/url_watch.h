@@ -1,6 +1,7 @@
-/* Tries each region the way a user would reach it. Every node requests each service's `public_url`
- * at the value that its record would have for each region, and tells the leader in its report what
- * it found. `noctuactl ready` shows the findings. They are never a vote, and hold no move. */
+/* Tests whether each region could serve a user's request. Every node requests each service's
+ * `public_url` once per region, connecting to the address that the DNS record would have if that
+ * region were active. The node sends the findings to the leader in its report, and `noctuactl
+ * ready` shows them. They never count as a vote, and never block a move. */
 #ifndef WATCH_URL_WATCH_H
 #define WATCH_URL_WATCH_H
 
@@ -13,9 +14,11 @@ struct url_watch;
 /* Creates the poller (poller/poller.h). `client` is copied. */
 struct url_watch *url_watch_create(const struct poller_options *options,
                                    const struct url_client *client);
-/* Adds the findings to the opinions of a report that is made under the current spec. */
+/* Copies the findings into the report's opinion of each service and region. The report must be for
+ * the current spec. */
 void url_watch_add_to_report(const struct url_watch *watch, struct report *report);
-/* Returns where this node's requests of the service's URL have worked, with `region` as "there". */
+/* Tells whether this node's requests for the service's URL have succeeded before: in `region`
+ * (URL_WORKED_THERE), only in other regions (URL_WORKED_ELSEWHERE), or in none. */
 enum url_history url_watch_history(const struct url_watch *watch, uint32_t service,
                                    uint32_t region);
 

@@ -7,12 +7,13 @@
 #include "aws/vcpu_quota.h"
 #include "poller/poller.h"
 
-/* The least time from an answer to the next request, and the tick of the poller. */
+/* The minimum time between an answer and the next request. It is also the poller's tick
+ * interval. */
 #define VCPU_WATCH_GAP_MS 1000
 
 struct vcpu_reading {
     const char *name; /* the quota's name, for people */
-    uint32_t vcpus;   /* VCPU_UNKNOWN before the first answer, and without the permission */
+    uint32_t vcpus;   /* VCPU_UNKNOWN before the first answer, or if the node may not read it */
 };
 
 struct aws_session;
@@ -21,8 +22,9 @@ struct vcpu_watch;
 /* Creates the poller. Each poll makes at most one request. */
 struct vcpu_watch *vcpu_watch_create(const struct poller_options *options, struct aws_session *aws);
 
-/* Has the pool's quota read, unless the last reading is recent. The result stays valid as long as
- * the watch, which updates it. Returns NULL if there is no quota to read. */
+/* Schedules a read of the pool's quota, unless the last reading is recent. Returns a pointer to the
+ * reading, which the watch updates in place and which stays valid as long as the watch exists.
+ * Returns NULL if the pool has no quota, or if the watch already tracks too many quotas. */
 const struct vcpu_reading *vcpu_watch_want(struct vcpu_watch *watch, const struct vcpu_pool *pool);
 
 #endif
