@@ -15,7 +15,7 @@
 _Static_assert(TRAILER_BYTES == CHECKSUM_BYTES && JSON_HEAD_BYTES - 1 == CHECKSUM_JSON_BYTES,
                "the sizes in the header");
 
-/* FNV-1a, which changes whenever a single byte changes. */
+/* Returns the FNV-1a hash of the bytes. A change of any single byte changes this hash. */
 static uint32_t hash_of(const char *bytes, size_t size_bytes) {
     uint32_t hash = UINT32_C(0x811c9dc5);
     for (size_t i = 0; i < size_bytes; i++) {
@@ -39,7 +39,8 @@ bool checksum_append(struct buffer *text) {
 bool checksum_strip(const char *bytes, size_t *size_bytes) {
     char trailer[TRAILER_BYTES + 1];
     size_t text_bytes = 0;
-    /* The trailer has two signs, so that one is left if the other is damaged. */
+    /* The text ends at the first NUL or '#'. The checksum trailer begins with both characters, so
+     * it is still found if one of them is damaged. */
     while (text_bytes < *size_bytes && bytes[text_bytes] != '\0' && bytes[text_bytes] != '#') {
         text_bytes++;
     }
@@ -73,6 +74,8 @@ bool checksum_json_holds(const char *bytes, size_t size_bytes) {
     for (size_t i = 0; i < strlen(JSON_MARKER); i++) {
         other_bytes += i >= size_bytes || bytes[i] != JSON_MARKER[i];
     }
+    /* A marker with one wrong byte is a damaged marker. With more, the file never had a
+     * checksum. */
     if (other_bytes > 1) {
         return true; /* no checksum */
     }

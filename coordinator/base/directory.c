@@ -21,8 +21,9 @@ enum error_code directory_path(const char *directory, const char *name, char ret
     return ERROR_OK;
 }
 
-/* Sets the mode and the group in the same call, because a command that is repeated after a crash
- * leaves an existing directory as it is. */
+/* Creates the directory with its final mode and group in a single mkdir(2). If they were only set
+ * afterwards, a crash in between would leave them wrong for good, because a repeated command
+ * doesn't change an existing directory. */
 static int make_exactly(const char *directory, mode_t mode, gid_t group) {
     mode_t own_mask = umask(0);
     gid_t own_group = (gid_t)setfsgid(group);
@@ -35,7 +36,8 @@ static int make_exactly(const char *directory, mode_t mode, gid_t group) {
 enum error_code directory_make(const char *directory, mode_t mode, gid_t group,
                                struct error *error) {
     struct stat status;
-    /* The parent may have imposed its group, or a default ACL. */
+    /* Set the group and the mode again after mkdir, because the parent directory may have
+     * overridden them with its setgid bit or a default ACL. */
     if (make_exactly(directory, mode, group) == 0 &&
         (group == DIRECTORY_OWN_GROUP || chown(directory, (uid_t)-1, group) == 0)) {
         (void)chmod(directory, mode); /* some file systems have no modes */

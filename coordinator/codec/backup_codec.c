@@ -9,11 +9,11 @@
 
 #include "base/text.h"
 
-/* Where each field begins. */
+/* The offset of each field in a backup file, in bytes. */
 enum {
     AT_VERSION = 16,
     AT_SIZE = AT_VERSION + 4,
-    AT_SEAL = AT_SIZE + 8, /* the checksum of the fields before it */
+    AT_SEAL = AT_SIZE + 8, /* the seal is a checksum of the fields before it */
     AT_LEVEL = AT_SEAL + 8,
     AT_INCARNATION = AT_LEVEL + 4,
     AT_INDEX = AT_INCARNATION + 8,
@@ -47,8 +47,9 @@ static enum error_code hash(const uint8_t *bytes, size_t size_bytes,
                : error_set(error, ERROR_NO_MEMORY, "no memory to compute a backup's checksum");
 }
 
-/* Computes the seal with the right magic in place of the file's. A file whose seal matches is
- * therefore recognised as a backup even if its magic is damaged. */
+/* Computes the seal, which is the checksum of the file's first three fields. It uses the correct
+ * magic text in place of the file's own. So a file whose seal matches is recognised as a backup
+ * even if its magic text is damaged. */
 static enum error_code make_seal(const uint8_t *file, uint8_t digest[CODEC_BACKUP_CHECKSUM_BYTES],
                                  struct error *error) {
     uint8_t sealed[AT_SEAL];
@@ -101,7 +102,7 @@ static enum error_code refuse_damaged(struct error *error, const char *how) {
     return error_set(error, ERROR_CORRUPT, "the backup is damaged: %s. Use another copy", how);
 }
 
-/* Checks the fields that every format begins with. */
+/* Checks the magic text and the seal, with which every version of the format begins. */
 static enum error_code check_beginning(const uint8_t *file, size_t size_bytes,
                                        struct error *error) {
     if (size_bytes == 0) {
@@ -132,6 +133,7 @@ static enum error_code check_beginning(const uint8_t *file, size_t size_bytes,
 
 /* Checks that the file has all the bytes that were written, unchanged, and no others. */
 static enum error_code check_whole(const uint8_t *file, size_t size_bytes, struct error *error) {
+    assert(size_bytes >= AT_LEVEL); /* check_beginning has refused a shorter file */
     uint64_t written_bytes = get_number(file + AT_SIZE, 8);
     if (size_bytes < written_bytes) {
         return error_set(error, ERROR_CORRUPT,
@@ -154,6 +156,7 @@ static enum error_code check_whole(const uint8_t *file, size_t size_bytes, struc
     return code;
 }
 
+/* Copies a name from the file's head. Returns false if it is invalid, or isn't padded with NULs. */
 static bool get_name(const uint8_t *from, char name[NAME_SIZE]) {
     char padded[NAME_SIZE] = {0};
     memcpy(padded, from, strnlen((const char *)from, NAME_SIZE - 1));

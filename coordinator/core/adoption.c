@@ -1,4 +1,5 @@
-/* Tells the fences of this group's own past from those of other groups (see core/adoption.h). */
+/* Distinguishes the fences that this group or its predecessors wrote from the fences of other
+ * groups (see core/adoption.h). */
 #include "core/adoption.h"
 
 bool fence_is_of_stranger(const struct state *state, const char *text) {
@@ -11,7 +12,8 @@ bool fence_is_of_stranger(const struct state *state, const char *text) {
     for (uint32_t i = 0; i < recovery->earlier_count; i++) {
         is_known = is_known || fence.incarnation == recovery->earlier[i];
     }
-    /* The lost group itself has already succeeded any incarnation below the oldest known one. */
+    /* An incarnation below the oldest known one is no stranger: the group that was lost had already
+     * taken over from it. */
     return !is_known && fence.incarnation > recovery->earlier[recovery->earlier_count - 1];
 }
 

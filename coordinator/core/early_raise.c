@@ -11,15 +11,17 @@
 #include "core/move.h"
 #include "plan_rules.h"
 
-/* Returns how many copies an early raise asks for. That is what a move would ask for, but no more
- * than the last time while a standby is still raised. After a false alarm, the active region's
- * autoscaler may work off a backlog, and the peak then rises with each alarm. */
+/* Returns how many copies an early raise asks for. That is normally the number that a move would
+ * ask for. But while a standby is still raised, the number is limited to that of the last early
+ * raise. Otherwise it could grow with each false alarm: the active region's autoscaler adds copies
+ * to work off the backlog, which raises the recorded peak. */
 static uint32_t copies_to_ask(const struct state *state, uint32_t service, uint32_t capacity) {
     uint32_t wanted = capacity_wanted(state, service, capacity);
     uint32_t last = state->services[service].early_copies[capacity];
     return last != 0 && last < wanted ? last : wanted;
 }
 
+/* Whether an early raise would ask for more copies than a standby runs anyway. */
 static bool exceeds_standby(const struct state *state, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];
     bool exceeds = false;
@@ -29,8 +31,8 @@ static bool exceeds_standby(const struct state *state, uint32_t service) {
     return exceeds;
 }
 
-/* `cooldown`, `max_moves` and a half-moved service are no reasons to refuse. They leave the
- * failover to a person, who needs the copies too. */
+/* An early raise is allowed even if `cooldown`, `max_moves` or a half-moved service forbids an
+ * automatic failover. A person may then order the failover, which needs the copies too. */
 enum core_error early_raise_refusal(const struct state *state, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
@@ -44,7 +46,8 @@ enum core_error early_raise_refusal(const struct state *state, uint32_t service,
     if (!spec_may_serve(&state->spec, service, region) || region == s->active) {
         return CORE_NO_REGION;
     }
-    /* An operation that scales the region itself, up or down, comes first. */
+    /* Don't interfere with an open operation that would delay the failover, or that may itself
+     * scale this region up or down. */
     if (move_holds_failover(s, true) ||
         (execution_is_open(&s->execution) && s->execution.to == region)) {
         return CORE_IN_PROGRESS;
@@ -66,8 +69,9 @@ uint32_t early_raise_choose(const struct state *state, const struct policy_input
         return NONE_INDEX;
     }
     uint32_t region = policy_choose_destination(state, input, service, why_not);
-    /* A person may still move to a region that is ruled out, and so may Noctua if errors turn into
-     * a death. */
+    /* If no region qualifies for an automatic failover now, raise the first region that could still
+     * become the destination. A person may move to a region that is ruled out, and so may Noctua if
+     * the active region goes from failing some probes to being dead. */
     for (uint32_t r = 0; region == NONE_INDEX && r < state->spec.region_count; r++) {
         bool may_come =
             why_not[r] != GATE_MONGO_MEMBER && early_raise_refusal(state, service, r) == CORE_OK;
@@ -91,8 +95,9 @@ uint32_t early_raise_regions(const struct state *state, uint32_t service) {
 uint32_t early_raise_probed_regions(const struct state *state, uint32_t service) {
     uint32_t raised = early_raise_regions(state, service);
     uint32_t regions = 0;
-    /* In a suspicion because of errors, a cold standby counts as better only while it shows no
-     * errors itself. Probes that fail while it starts could close the confirm window. */
+    /* Don't probe cold standbys if the active region is suspected because of errors. A cold standby
+     * counts as the better region only while it shows no errors itself, so probes that fail while
+     * it starts could close the confirm window. */
     for (uint32_t r = 0; raised >> r != 0 && !errors_are_the_reason(state, service); r++) {
         regions |= (uint32_t)capacity_is_cold(state, service, r) << r;
     }

@@ -303,6 +303,7 @@ void level4_turn(struct apply *a) {
     struct service *s = &a->state->services[c->service];
     /* `execution` points to the old move until turn_open stores the new move in the same place. */
     struct execution *execution = &s->execution;
+    assert(!execution->is_ruled);
     bool undoes = c->to == s->active;
     /* An undo or a first redirection only continues the old move. So it adds nothing to the number
      * that `max_moves` limits if the old move was already counted, or was a person's move. A second
@@ -350,6 +351,7 @@ bool level4_gives_way(const struct service *service, bool automatic) {
 
 /* --- capacity and the lease --- */
 
+/* Whether this one gate fails for the open move's destination, and the person hasn't skipped it. */
 static bool gate_fails(const struct state *state, uint32_t service, enum gate gate) {
     const struct execution *execution = &state->services[service].execution;
     return !operator_gates_pass(state, service, execution->to,

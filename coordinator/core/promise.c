@@ -1,15 +1,18 @@
 /* Adds up the time until a service's last user is served by the new region. See core/promise.h. */
 #include "core/promise.h"
 
+#include <assert.h>
+
 #include "core/pace.h"
 
-/* The time allowed for the log entries from SWITCH to ATTEMPT, and for reading and writing a zone.
- * These are about ten round trips. */
+/* The time allowed for committing the log entries from SWITCH to ATTEMPT, and for reading and
+ * writing a zone. Together they take about ten network round trips. */
 #define SWITCH_MS 2000
 /* AWS says that a change usually reaches all of Route 53's name servers within this time. */
 #define SYNC_MS 60000
-/* A primary server answers with a change at once, and notifies its secondaries. Knot waits about a
- * second before it does so. */
+/* The time in which a change reaches all name servers of an own zone. The primary server serves the
+ * change at once, and notifies its secondaries. The DNS server Knot waits about a second before it
+ * notifies them. */
 #define NOTIFY_MS 2000
 
 static uint64_t whole_seconds_ms(uint64_t ms) {
@@ -33,7 +36,8 @@ static uint64_t propagation_ms(const struct spec_service *spec, bool by_latch) {
 struct promise_times promise_times_of_spec(const struct spec_service *spec, uint64_t confirm_ms,
                                            bool by_latch) {
     struct promise_times times = {.copies_early = spec->policy.prepare == PREPARE_SUSPECTED};
-    /* Without anything to promote, the lease is taken only when the copies are ready. */
+    /* If the service has no database to promote, the cut-over begins only when the copies are
+     * ready, so the wait for the lease doesn't overlap with their start. */
     times.copies_first = !spec_has_promotion(spec);
     uint64_t *ms = times.ms;
     ms[PART_CONFIRM] = whole_seconds_ms(confirm_ms);
@@ -55,6 +59,7 @@ struct promise_times promise_times_of_spec(const struct spec_service *spec, uint
 /* Returns the sum of the known parts from `first` to `last`. */
 static uint64_t known_ms(const struct promise *promise, enum promise_part first,
                          enum promise_part last) {
+    assert(first <= last && last < PART_COUNT);
     uint64_t sum_ms = 0;
     for (unsigned part = first; part <= last; part++) {
         sum_ms += promise->ms[part] == PROMISE_UNKNOWN ? 0 : promise->ms[part];
@@ -67,6 +72,8 @@ struct promise promise_add_up(const struct promise_times *times) {
     for (unsigned part = 0; part < PART_COUNT; part++) {
         promise.ms[part] = whole_seconds_ms(times->ms[part]);
     }
+    /* The copies start while other parts go on, so count only the time by which they take
+     * longer. */
     uint64_t beside_ms =
         (times->copies_early ? known_ms(&promise, PART_CONFIRM, PART_CONFIRM) : 0) +
         (times->copies_first ? 0 : known_ms(&promise, PART_DEBTS, PART_RUNBOOK));

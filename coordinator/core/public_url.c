@@ -73,7 +73,8 @@ enum served_result url_judge_finding(const struct url_finding *finding, enum url
     }
     bool fails_everybody = outcome == URL_EXPIRED || outcome == URL_OTHER_NAME ||
                            (outcome == URL_STATUS && finding->status >= FIRST_SERVER_ERROR);
-    /* Each region has its own firewall, so a connection to another region proves nothing. */
+    /* A firewall may cause these outcomes, and each region has its own firewall. So they count as a
+     * failure only if this node's requests have worked in the same region before. */
     bool may_be_blocked = outcome <= URL_NO_HANDSHAKE || outcome == URL_NO_ANSWER;
     bool has_worked = may_be_blocked ? before == URL_WORKED_THERE : before != URL_WORKED_NOWHERE;
     return fails_everybody || has_worked ? SERVED_NO : SERVED_UNKNOWN;

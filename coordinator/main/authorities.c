@@ -1,8 +1,10 @@
-/* Tells the data of one group from that of another group with the same names. Every `noctuactl
- * init` makes a new CA, so a running node notes its CAs in its data directory, and `noctuad
- * install` compares a bundle with that note.
+/* Detects a data directory that belongs to an earlier group with the same group and node names.
+ * Every `noctuactl init` makes a new certificate authority (CA), so the CA identifies the group. A
+ * running node records its CAs in the file `authorities` in its data directory, and `noctuad
+ * install` compares the bundle's CAs with that file.
  *
- * A start doesn't compare, because a person may replace the CA while the node is stopped. */
+ * A starting node doesn't make this comparison, because a person may replace the CA while the node
+ * is stopped. */
 #include "main/node.h"
 
 #include <string.h>
@@ -28,8 +30,8 @@ void node_note_authorities(const char *data, const struct tls_identity *identity
     buffer_finish(&text);
 }
 
-/* Returns whether `lines` has one of the lines of `noted`, which is overwritten. */
-static bool share_a_line(char *noted, const char *lines) {
+/* Returns whether any line of `noted` also occurs in `lines`. Splits `noted` in place. */
+static bool find_shared_line(char *noted, const char *lines) {
     size_t length = strcspn(lines, "\n");
     for (const char *line; (line = strsep(&noted, "\n")) != NULL;) {
         if (strlen(line) == length && strstr(lines, line) != NULL) {
@@ -54,14 +56,15 @@ enum error_code node_check_authorities(const char *data, const struct tls_identi
                          "it names no CA, so an older version without bundles wrote it");
     }
     size_t text_bytes = size_bytes;
-    /* No release has written this file without a checksum. */
+    /* Unlike older files, this file is always written with a checksum, so a missing checksum means
+     * damage. */
     if (code == ERROR_OK && (!checksum_strip(noted, &text_bytes) || text_bytes == size_bytes)) {
         code = error_set(error, ERROR_CORRUPT,
                          "%.100s is damaged, so the group of this data is unknown. Restore the "
                          "node's own configuration and certificates; a start renews the file",
                          path);
     }
-    if (code == ERROR_OK && !share_a_line(noted, tls_identity_authorities(identity))) {
+    if (code == ERROR_OK && !find_shared_line(noted, tls_identity_authorities(identity))) {
         code =
             error_set(error, ERROR_EXISTS, "the node last ran with another CA than the bundle's");
     }

@@ -1,12 +1,15 @@
-/* Loads renewed certificate files without a signal.
+/* Reloads the node's certificate files when they change, so that a renewal needs no SIGHUP.
  *
- * Every second, a thread of libuv's pool looks at the files, because a disk may hang. Changed files
- * are loaded once two looks in a row have found them the same, so a copy of several files can end
- * first. Files that can't be used are tried again at each look, because a certificate may become
- * valid by waiting. Meanwhile the node keeps its identity, and reports the cause.
+ * The files are checked every second. That is done on a thread of libuv's pool, because a disk may
+ * hang. Changed files are loaded only when two checks in a row have found them the same, so that
+ * whoever is copying several files can finish first. Files that can't be used are tried again at
+ * each check, because a certificate may just not be valid yet. Meanwhile the node keeps its old
+ * identity, and reports the cause.
  *
- * The same thread notes the CAs of each identity in the data directory (authorities.c). */
+ * The same thread records the CAs of each identity in the data directory (authorities.c). */
 #include "main/node.h"
+
+#include <assert.h>
 
 #include "base/log.h"
 #include "base/text.h"
@@ -20,14 +23,15 @@ struct certificate_watch {
     uv_work_t work;
 
     struct tls_identity *running; /* a reference to the node's identity when the look began */
-    uint64_t stamp;               /* of the files at the last look */
+    uint64_t stamp;               /* the files' tls_directory_stamp at the last look */
     enum { FILES_IN_USE, FILES_CHANGING, FILES_LOADED, FILES_REFUSED } result;
     struct tls_identity *loaded; /* with FILES_LOADED */
     struct error error;          /* with FILES_REFUSED */
-    struct tls_identity *noted;  /* the identity whose CAs were last noted, with a reference */
+    struct tls_identity *noted;  /* a reference to the identity whose CAs were last recorded */
 };
 
-/* Runs on the pool's thread. Of the configuration, it reads only keys that no reload changes. */
+/* Checks whether the certificate files have changed, and loads them once they are stable. Runs on
+ * the pool's thread, so it may read only those keys of the configuration that no reload changes. */
 static void look(uv_work_t *work) {
     struct certificate_watch *watch = work->data;
     const struct node_config *config = &watch->node->config;
@@ -59,7 +63,8 @@ static void look(uv_work_t *work) {
     }
 }
 
-/* Logs each cause once. The node's next report carries it to the leader. */
+/* Records why the certificate files aren't used, or "" if all is well, and logs the cause if it is
+ * new. The node's next report carries the cause to the leader. */
 static void set_trouble(struct noctuad *node, const char *trouble) {
     if (!text_equal(node->certificate_trouble, trouble) && trouble[0] != '\0') {
         LOG_EVENT(CERTIFICATES_NOT_USED, LOG_TEXT("why", trouble));
@@ -90,7 +95,8 @@ static void on_timer(uv_timer_t *timer);
 static void on_looked(uv_work_t *work, int status) {
     struct certificate_watch *watch = work->data;
     (void)status; /* nothing cancels the work */
-    /* A SIGHUP during the look may have loaded newer files. */
+    /* Discard the result if the node's identity has changed meanwhile, because a SIGHUP may have
+     * loaded newer files. */
     if (!watch->node->stopping && watch->node->identity == watch->running) {
         take_result(watch);
     }
@@ -103,6 +109,7 @@ static void on_looked(uv_work_t *work, int status) {
 static void on_timer(uv_timer_t *timer) {
     struct certificate_watch *watch = timer->data;
     if (!watch->node->stopping) {
+        assert(watch->running == NULL && watch->loaded == NULL); /* no look is under way */
         watch->running = tls_identity_ref(watch->node->identity);
         (void)uv_queue_work(watch->node->loop, &watch->work, look, on_looked);
     }

@@ -1,12 +1,13 @@
-/* Tells why the node can't go on. The libraries name only the cause of damage (ERROR_CORRUPT); this
- * file adds the advice, which is the same for every damaged file. */
+/* Reports the failure that stops the node. For damaged data (ERROR_CORRUPT), the libraries give
+ * only the cause. This file adds the advice, which is the same for every damaged file. */
 #include "main/node.h"
 
 #include "base/log.h"
 #include "base/text.h"
 
-/* A node that can't start doesn't know whether the others live. So the advice covers both cases,
- * and never destroys what may be the group's last copy. */
+/* Returns the advice for a node whose data is damaged. Such a node doesn't know whether the other
+ * nodes are running, so the advice covers both cases. It never says to delete the data, which may
+ * be the group's last copy. */
 static const char *advice_on_damage(const struct noctuad *node) {
     return node->config.peer_count == 1
                ? ". This is the group's only node, so move its data directory aside and keep it. "
@@ -24,7 +25,8 @@ void node_describe_failure(const struct noctuad *node, const struct error *error
                       error->code == ERROR_CORRUPT ? advice_on_damage(node) : "");
 }
 
-/* A page has no room for the advice. Its alarm refers to the log. */
+/* Logs the failure with its advice, and pages the person on call. The page has no room for the
+ * advice, so it gives only the cause, and refers to the log. */
 void node_log_and_page_failure(const struct noctuad *node, const struct error *error) {
     char why[NODE_FAILURE_SIZE];
     struct error paged = *error;

@@ -1,12 +1,15 @@
-/* Proposes the entries OUTAGE. This poller makes no request itself. While an outage is open, it
- * gathers the leader's facts, and explain/outage_news.h says what they add to the ledger. */
+/* Proposes OUTAGE entries, which record the course of an outage in the ledger. This poller sends no
+ * requests itself. While an outage is open, it gathers the leader's facts, and outage_find_news
+ * (explain/outage_news.h) decides whether they contain anything new to record. */
 #include "main/node.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "explain/outage_news.h"
 
-/* The pause after a proposal that failed or was refused, so that it can't flood the log. */
+/* The pause after a proposal has failed or was refused, so that retries can't flood the Raft
+ * log. */
 #define AFTER_REFUSAL_MS 250
 
 struct outage_watch {
@@ -30,6 +33,7 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
                         uint64_t index) {
     struct outage_watch *watch = context;
     (void)index;
+    assert(watch->outstanding > 0);
     watch->outstanding--;
     if (error != ERROR_OK || answer != CORE_OK) {
         watch->pause_until_ms = poller_now_ms(&watch->poller) + AFTER_REFUSAL_MS;

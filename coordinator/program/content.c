@@ -1,5 +1,5 @@
-/* Finds out whether a program would start, without running it: reads the head of its file, and
- * looks for the interpreter or loader that the head names. */
+/* Finds out whether a program would start, without running it. Reads the first bytes of its file
+ * (the head), and checks that the interpreter or dynamic loader that they name can be executed. */
 #include "program_private.h"
 
 #include <fcntl.h>
@@ -29,14 +29,16 @@ static ssize_t read_head(const char *path, char bytes[PROGRAM_HEAD_BYTES]) {
     return size_bytes;
 }
 
+/* Returns the ELF machine number of this process's own executable, or 0 if it can't be read. */
 static uint16_t find_own_machine(void) {
     char bytes[PROGRAM_HEAD_BYTES];
     ssize_t size_bytes = read_head("/proc/self/exe", bytes);
     return head_machine(bytes, size_bytes < 0 ? 0 : (size_t)size_bytes);
 }
 
-/* Returns NULL if the file can be executed, or else words that follow its name in a sentence. A
- * relative path begins at the root, because programs run there. */
+/* Returns NULL if the file can be executed. Otherwise returns the reason, worded to follow the
+ * file's name in a sentence. A relative path is resolved from "/", which is the working directory
+ * of a runbook's programs. */
 static const char *find_obstacle(const char *name) {
     char path[PATH_MAX];
     struct stat status;
@@ -98,7 +100,7 @@ enum error_code content_check(const char *path, struct error *error) {
     struct program_head head;
     ssize_t size_bytes = read_head(path, bytes);
     if (size_bytes < 0) {
-        return ERROR_OK; /* a compiled program starts without the permission to read it */
+        return ERROR_OK; /* a compiled program can be executed even if it can't be read */
     }
     const char *fault = head_read(bytes, (size_t)size_bytes, find_own_machine(), &head);
     if (fault != NULL) {

@@ -1,9 +1,11 @@
 /* Reads the first bytes of a program as Linux and env(1) read them, to find out what starting the
- * program needs. Pure. Where the head leaves any doubt, it is taken to be right.
+ * program needs. These functions do no I/O. In any doubtful case, they assume that the program
+ * would start.
  *
  * Source: execve(2), elf(5), and the manual of GNU coreutils, "env invocation". */
 #include "program_private.h"
 
+#include <assert.h>
 #include <elf.h>
 #include <link.h>
 #include <stdio.h>
@@ -18,7 +20,8 @@ static bool begins_with(const void *bytes, size_t size_bytes, const char *mark) 
     return size_bytes >= strlen(mark) && memcmp(bytes, mark, strlen(mark)) == 0;
 }
 
-/* Reads the arguments of `env -S`. Only the option -i is understood. */
+/* Finds the command and its PATH among the arguments of `env -S`. Gives up, and leaves the command
+ * empty, if there is a variable, an escape, a comment, or any option other than -i. */
 static void read_split_arguments(char *text, struct program_head *ret) {
     char *words[LINE_SIZE / 2];
     size_t count = 0;
@@ -40,7 +43,8 @@ static void read_split_arguments(char *text, struct program_head *ret) {
     }
 }
 
-/* Linux gives env the rest of the first line as one argument. */
+/* Parses what follows "#!/usr/bin/env", which Linux passes to env as a single argument. Returns
+ * NULL, or the reason why the script can't start. */
 static const char *read_env_argument(char *text, struct program_head *ret) {
     if (text_starts_with(text, "-S")) {
         read_split_arguments(text + strlen("-S"), ret);
@@ -57,6 +61,7 @@ static const char *read_env_argument(char *text, struct program_head *ret) {
 }
 
 static const char *read_script(const char *bytes, size_t size_bytes, struct program_head *ret) {
+    assert(begins_with(bytes, size_bytes, "#!"));
     char line[LINE_SIZE] = "";
     memcpy(line, bytes, size_bytes < sizeof line ? size_bytes : sizeof line - 1);
     size_t length = strcspn(line, "\n");
@@ -81,7 +86,8 @@ static const char *read_script(const char *bytes, size_t size_bytes, struct prog
                                                                  : NULL;
 }
 
-/* A processor of 64 bits may also run the programs of its predecessor. */
+/* Whether `machine` is the 32-bit architecture whose programs this 64-bit processor may also
+ * run. */
 static bool is_predecessor(uint16_t machine, uint16_t own_machine) {
     return (own_machine == EM_X86_64 && machine == EM_386) ||
            (own_machine == EM_AARCH64 && machine == EM_ARM);

@@ -1,9 +1,9 @@
 /* Compares the nodes' states, so that damage stays with the damaged node (invariant 47).
  *
  * In an audit, the leader asks each member for the digest of its state after one log entry, the
- * last that the leader has applied. The question reaches a member before the news of any later
- * commit, because a link keeps its order. So every member passes that entry afterwards, however
- * busy the log is. The digest that a majority of the voters has is the right one:
+ * last that the leader has applied. A link delivers messages in order, so the question reaches a
+ * member before the news of any later commit. So no member has applied a later entry yet, however
+ * busy the log is. The digest that a majority of the voters has counts as correct:
  *
  *   - A follower with another digest gets the leader's state (repair.c).
  *   - A leader with another digest is damaged itself, and hands the leadership over.
@@ -13,8 +13,10 @@
  * A new leader acts only after its first audit. That costs no time, because the answers travel with
  * the acknowledgements of the entry LEADER.
  *
- * Older versions know no audits, but their reports carry a digest whenever the log has rested for a
- * second. Those digests count as answers. A leader waits for them only if its state is unproven. */
+ * Older versions don't answer audits, but their reports carry a digest whenever the log has been
+ * idle for a second. Those digests count as answers. A leader waits for them only if its own state
+ * is unproven (it comes from a snapshot without a checksum), or if digests differ. */
+#include <assert.h>
 #include <string.h>
 
 #include "base/log.h"
@@ -34,7 +36,7 @@ static bool is_same(const uint8_t a[SNAPSHOT_HASH_BYTES], const uint8_t b[SNAPSH
     return memcmp(a, b, SNAPSHOT_HASH_BYTES) == 0;
 }
 
-/* --- a follower --- */
+/* --- a follower: answering the leader's question --- */
 
 void replica_answer_audit(struct replica *replica) {
     const struct wire_audit *question = &replica->question;
@@ -48,7 +50,7 @@ void replica_answer_audit(struct replica *replica) {
             return;
         }
         if (replica->changed_log_index > question->log_index) {
-            replica->asked_by = 0; /* a snapshot has led past that entry */
+            replica->asked_by = 0; /* a snapshot has skipped that entry, so no answer is possible */
             return;
         }
         replica_digest(replica, &index, answer.digest);
@@ -66,10 +68,10 @@ bool replica_trusts_state(struct replica *replica) {
         return replica->trust == TRUST_PROVEN;
     }
     const struct peer *leader = replica_find_peer(replica, replica_known_leader(replica));
-    return leader == NULL || !leader->takes_audits; /* then no proof will come */
+    return leader == NULL || !leader->takes_audits; /* no audit will ever prove the state */
 }
 
-/* --- the leader: counting --- */
+/* --- the leader: counting the answers --- */
 
 static bool is_auditing(struct replica *replica) {
     return !replica_is_ending(replica) && replica->leadership.phase > LEADERSHIP_BARRIER;
@@ -96,7 +98,7 @@ static bool differs(const struct replica *replica, const struct peer *peer) {
     return has_digest(peer) && !is_same(peer->answer.digest, replica->audit.question.digest);
 }
 
-/* Returns the digest of a majority of the voters, or NULL. */
+/* Returns the digest that a majority of the voters has, or NULL if there is no such digest. */
 static const uint8_t *find_majority(const struct replica *replica) {
     for (uint32_t i = 0; i < replica->peer_count; i++) {
         const uint8_t *digest = replica->peers[i].answer.digest;
@@ -113,7 +115,8 @@ static const uint8_t *find_majority(const struct replica *replica) {
     return NULL;
 }
 
-/* Returns a voter whose digest isn't the leader's, one with a proven state if possible. */
+/* Returns a voter whose digest differs from the leader's, or NULL. Prefers a voter whose state is
+ * proven (see enum trust). */
 static const struct peer *find_rival(const struct replica *replica) {
     const struct peer *rival = NULL;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -130,8 +133,9 @@ static bool is_overdue(const struct replica *replica) {
     return clock_boottime_ms(replica->clock) - replica->audit.began_ms >= AUDIT_PATIENCE_MS;
 }
 
-/* Returns whether a majority of the voters has answered, and no other answer is worth waiting
- * for. */
+/* Returns whether a majority of the voters has answered, and the leader needn't wait for the others
+ * because they are disconnected or overdue. Nodes of older versions can answer only through their
+ * reports; they count as having answered unless `waits_for_reports` is true. */
 static bool has_all_answers(const struct replica *replica, bool waits_for_reports) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -162,8 +166,12 @@ static void log_digests(const struct replica *replica) {
     }
 }
 
-/* Returns true if every node that is worth waiting for has answered, and none contradicts the
- * leader. In a dispute, a proven state is the better guess, so its node shall lead. */
+/* Handles an audit in which no digest has a majority so far. Returns true if all expected answers
+ * are in, and none contradicts the leader.
+ *
+ * If the leader's own state is unproven and its leadership isn't announced yet, it gives the
+ * leadership up if answers are overdue, or to a differing voter whose state is proven. A proven
+ * state is more likely to be right. Any other difference is recorded as a dispute. */
 static bool judge_without_majority(struct replica *replica) {
     struct audit *audit = &replica->audit;
     const struct peer *rival = find_rival(replica);
@@ -186,6 +194,9 @@ static bool judge_without_majority(struct replica *replica) {
     return false;
 }
 
+/* Draws the conclusions from the answers so far. If the majority contradicts the leader, marks the
+ * leader's own state as damaged. Otherwise notes the damaged followers, and repairs them once the
+ * leader's state is confirmed. */
 static void judge(struct replica *replica) {
     struct audit *audit = &replica->audit;
     const uint8_t *right = find_majority(replica);
@@ -233,8 +244,8 @@ bool replica_find_difference(struct replica *replica, uint64_t *ret_index, uint6
     return true;
 }
 
-/* A node that installs the leader's snapshot will agree with the leader, so a damaged leader could
- * make its own majority. */
+/* A leader whose state is in doubt must not send a snapshot. Every node that installed the snapshot
+ * would agree with the leader, so a damaged leader could create its own majority. */
 bool replica_may_send_snapshot(struct replica *replica) {
     bool is_in_doubt = (replica->trust == TRUST_UNPROVEN && replica_knows_audits(replica)) ||
                        replica->audit.is_disputed ||
@@ -245,11 +256,12 @@ bool replica_may_send_snapshot(struct replica *replica) {
         current += is_voter(replica, peer) &&
                    (peer->config.id == replica->id || (peer->up && !peer->needs_snapshot));
     }
-    /* Without a majority that has the log, nothing could ever settle the doubt. */
+    /* Send despite the doubt if too few voters are connected and up to date to form a majority. No
+     * audit could settle the doubt until more of them have caught up. */
     return replica->trust != TRUST_DAMAGED && (!is_in_doubt || !is_majority(replica, current));
 }
 
-/* --- the leader: asking --- */
+/* --- the leader: beginning an audit --- */
 
 static bool can_be_asked(const struct replica *replica, const struct peer *peer) {
     return peer->up && peer->takes_audits &&
@@ -258,6 +270,7 @@ static bool can_be_asked(const struct replica *replica, const struct peer *peer)
 
 static void begin_audit(struct replica *replica) {
     struct audit *audit = &replica->audit;
+    assert(is_auditing(replica));
     audit->began_ms = clock_boottime_ms(replica->clock);
     audit->question.kind = WIRE_AUDIT_QUESTION;
     audit->question.log_index = raft_last_applied(&replica->raft);
@@ -293,7 +306,8 @@ static bool is_audit_due(const struct replica *replica) {
     if (!has_changed || lacks_answer || find_rival(replica) != NULL) {
         return false;
     }
-    /* Before the leader acts, the log rests at LEADER. Older versions will report on that entry. */
+    /* Until an audit has passed, repeat it as soon as the state has changed. The log then stops at
+     * the entry LEADER, and the reports of older versions will have the digest for that entry. */
     return !audit->has_passed ||
            clock_boottime_ms(replica->clock) - audit->began_ms >= AUDIT_EVERY_MS;
 }
@@ -331,7 +345,7 @@ void replica_forget_answer(struct replica *replica, struct peer *peer) {
 void replica_receive_audit(struct replica *replica, struct peer *peer,
                            const struct wire_audit *audit) {
     if (audit->kind == WIRE_AUDIT_QUESTION) {
-        /* The question of a deposed leader must not displace a newer one. */
+        /* A late question from a deposed leader must not replace the present leader's question. */
         if (replica->asked_by == 0 || audit->log_index >= replica->question.log_index) {
             replica->question = *audit;
             replica->asked_by = peer->config.id;

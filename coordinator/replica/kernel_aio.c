@@ -14,15 +14,16 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* With more AIO contexts than this, raft_uv's own calls destroy them and close their files. */
+/* The most AIO contexts that are tracked. raft_uv destroys any further contexts, and closes their
+ * files, on its own thread as usual. */
 #define SEGMENT_MAX 64
 
 typedef long (*syscall_function)(long number, ...);
 
 /* raft_uv has one AIO context for each segment that it writes. */
 struct segment {
-    long context; /* 0: a free place */
-    int fd;       /* the second descriptor, or -1 */
+    long context; /* the AIO context, or 0 if this array element is unused */
+    int fd;       /* our duplicate of the segment's file descriptor, or -1 */
     bool is_closed;
 };
 
@@ -41,7 +42,8 @@ static syscall_function next_syscall(void) {
         if (symbol == NULL) {
             abort();
         }
-        memcpy(&function, &symbol, sizeof function); /* ISO C has no cast from one to the other */
+        /* ISO C has no cast to a function pointer */
+        memcpy(&function, &symbol, sizeof function);
         atomic_store_explicit(&next, function, memory_order_release);
     }
     return function;
@@ -76,8 +78,8 @@ static void *destroy_thread(void *argument) {
     return NULL;
 }
 
-/* Finds or adds the context's segment. Returns NULL if the offloading is off, or if there is no
- * free place. The caller holds the mutex. */
+/* Returns the entry for the AIO context, and adds one if there is none. Returns NULL instead of
+ * adding if the offloading is off, or if the array is full. The caller holds the mutex. */
 static struct segment *segment_of(long context) {
     struct segment *unused = NULL;
     for (size_t i = 0; i < SEGMENT_MAX; i++) {
@@ -93,7 +95,9 @@ static struct segment *segment_of(long context) {
     return unused;
 }
 
-/* Returns false if the write must be refused. */
+/* Called for each io_submit(2). Returns false if the write must be refused because it has
+ * RWF_NOWAIT. Otherwise duplicates the segment's file descriptor at the first write, so that
+ * raft_uv's close(2) won't be the last one (see kernel_aio.h). */
 static bool admit_write(long context, const struct iocb *request) {
     pthread_mutex_lock(&shared.mutex);
     bool is_refused = shared.on && (request->aio_rw_flags & RWF_NOWAIT) != 0;
@@ -105,8 +109,8 @@ static bool admit_write(long context, const struct iocb *request) {
     return !is_refused;
 }
 
-/* Leaves the AIO context to the thread. Returns false if the caller must destroy the context
- * itself. */
+/* Hands the AIO context to the background thread, which destroys it. Returns false if the caller
+ * must destroy the context itself. */
 static bool take_over(long context) {
     pthread_mutex_lock(&shared.mutex);
     struct segment *segment = segment_of(context);

@@ -18,8 +18,8 @@
 
 #include <stdbool.h>
 
-/* Turns all this on or off; only benchmarks turn it off. Calling this function also makes the
- * linker include kernel_aio.c. */
+/* Turns the three measures above on or off; only benchmarks turn them off. Calling this function
+ * also makes the linker include kernel_aio.c. */
 void kernel_aio_offload(bool on);
 
 #endif

@@ -9,10 +9,11 @@
  *
  * So the log is the one unbroken run of closed segments that connects to the newest snapshot, and
  * any other closed segment may be a leftover. Both operations first close all segments that have
- * entries, and lower the high-water mark to the log's new end. That tells their leftovers from a
- * log that has lost a segment. */
+ * entries, and lower the high-water mark (mark.h) to the log's new end. These two signs distinguish
+ * the leftovers of an interrupted operation from a log that has lost a segment. */
 #include "log_files.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -27,15 +28,16 @@
 #include "base/text.h"
 #include "replica_private.h"
 
-#define BLAME "load closed segment " /* begins libraft's text about a damaged segment */
+#define BLAME "load closed segment " /* the start of libraft's error about a damaged segment */
 #define INDEX_DIGITS 16
 #define NAME_BYTES_MAX 127 /* libraft fails an assertion for a longer name */
-/* A full segment, and the longest head of a batch that libraft tries to read: half a segment, and
- * 16 bytes. */
+/* The size to which an open segment is padded (see make_room_at_end). It is the size of a full
+ * segment, plus the longest batch header that libraft tries to read, which is half a segment and 16
+ * bytes. */
 #define OPEN_SEGMENT_BYTES (SEGMENT_KIB * 1024 / 2 * 3 + 16)
 
-/* The files of raft/ in the order of their names. That sorts closed segments by their first index,
- * and a shorter copy before its original. */
+/* The files of raft/, sorted by name. In that order, closed segments are sorted by their first
+ * index, and the shortened copy of a segment comes before its original. */
 struct listing {
     char folder[PATH_MAX];
     struct dirent **files;
@@ -44,10 +46,11 @@ struct listing {
     const char *orphan; /* the newest snapshot that lacks its file `.meta`, or NULL */
     uint64_t orphan_index;
     int run_begin, run_end; /* files[run_begin] to files[run_end - 1] are the log's segments */
-    uint64_t last_index;    /* of that run, or of the snapshot if there is no run */
+    uint64_t last_index;    /* the last index in those segments, or the snapshot's if none */
 };
 
-/* Reads `count` numbers with dashes between them. Returns the rest of the text, or NULL. */
+/* Parses `prefix` and then `count` decimal numbers that are separated by dashes. Returns the rest
+ * of the text, or NULL if the text doesn't have that form. */
 static const char *read_numbers(const char *text, const char *prefix, uint64_t numbers[],
                                 size_t count) {
     for (size_t i = 0; i < count; i++, prefix = "-") {
@@ -61,30 +64,35 @@ static const char *read_numbers(const char *text, const char *prefix, uint64_t n
     return text;
 }
 
-static bool is_named(const char *name, const char *prefix, uint64_t numbers[], size_t count) {
+/* Like read_numbers, but returns whether the whole name has that form. */
+static bool parse_name(const char *name, const char *prefix, uint64_t numbers[], size_t count) {
     const char *rest = read_numbers(name, prefix, numbers, count);
     return rest != NULL && rest[0] == '\0';
 }
 
-/* A closed segment is named after its first and its last index. */
-static bool is_closed(const struct listing *listing, int i, uint64_t range[2]) {
+/* Returns whether file `i` is a closed segment. If so, stores its first and last log index, which
+ * make up its name, in `range`. */
+static bool parse_closed(const struct listing *listing, int i, uint64_t range[2]) {
     const char *name = listing->files[i]->d_name;
     return strlen(name) == 2 * INDEX_DIGITS + 1 && name[INDEX_DIGITS] == '-' &&
-           is_named(name, "", range, 2) && range[0] >= 1 && range[0] <= range[1];
+           parse_name(name, "", range, 2) && range[0] >= 1 && range[0] <= range[1];
 }
 
-/* Returns whether libraft would stumble over a file that it hasn't made. libraft takes any name
- * that matches the format below for a closed segment. */
+/* Returns whether file `i` is a foreign file that would make libraft fail. That is so if its name
+ * is too long, or if libraft would mistake it for a closed segment, as it does with any name that
+ * matches the format below. */
 static bool is_stray(const struct listing *listing, int i) {
     const char *name = listing->files[i]->d_name;
     uint64_t range[2];
     int length = 0;
     (void)sscanf(name, "%*16u-%*16u%n", &length);
-    return strlen(name) > NAME_BYTES_MAX || (name[length] == '\0' && !is_closed(listing, i, range));
+    return strlen(name) > NAME_BYTES_MAX ||
+           (name[length] == '\0' && !parse_closed(listing, i, range));
 }
 
 static const char *path_of(const struct listing *listing, int i, const char *ending,
                            char path[PATH_MAX]) {
+    assert(i >= 0 && i < listing->count);
     path[0] = '\0';
     (void)text_append(path, PATH_MAX, "%s/%s%s", listing->folder, listing->files[i]->d_name,
                       ending);
@@ -100,7 +108,7 @@ static void find_snapshots(struct listing *listing) {
         char path[PATH_MAX];
         struct stat status;
         uint64_t numbers[3]; /* term, index, time */
-        if (!is_named(listing->files[i]->d_name, "snapshot-", numbers, 3) ||
+        if (!parse_name(listing->files[i]->d_name, "snapshot-", numbers, 3) ||
             stat(path_of(listing, i, "", path), &status) != 0 || status.st_size == 0) {
             continue;
         }
@@ -114,12 +122,14 @@ static void find_snapshots(struct listing *listing) {
     }
 }
 
-/* A run that ends before the snapshot is given up for the next run. */
+/* Finds the log's segments: the unbroken run of closed segments that connects to the newest
+ * snapshot. A run that ends before the snapshot's index is a leftover, so the search goes on with
+ * the next run. */
 static void find_run(struct listing *listing) {
     uint64_t range[2];
     uint64_t last = 0;
     for (int i = 0; i < listing->count; i++) {
-        if (!is_closed(listing, i, range)) {
+        if (!parse_closed(listing, i, range)) {
             continue;
         }
         if (last == 0 || range[0] != last + 1) {
@@ -169,14 +179,15 @@ static void listing_finish(struct listing *listing) {
     free(listing->files);
 }
 
-/* Removes the closed segments among files[begin] to files[end - 1]. The newest goes first, so that
- * after another crash the rest is still recognized. */
+/* Removes the closed segments among files[begin] to files[end - 1]. Removes the newest first, so
+ * that after another crash the remaining segments are still recognized as leftovers. */
 static enum error_code remove_closed(const struct listing *listing, int begin, int end,
                                      struct error *error) {
     char path[PATH_MAX];
     uint64_t range[2];
+    assert(begin >= 0 && end <= listing->count);
     for (int i = end - 1; i >= begin; i--) {
-        if (is_closed(listing, i, range) && unlink(path_of(listing, i, "", path)) != 0) {
+        if (parse_closed(listing, i, range) && unlink(path_of(listing, i, "", path)) != 0) {
             return io_error(error, "remove", path);
         }
     }
@@ -185,9 +196,10 @@ static enum error_code remove_closed(const struct listing *listing, int begin, i
 
 /* --- open segments --- */
 
-/* A segment begins with its format, the checksums of its first batch, and the number of entries in
- * that batch. None of the three is zero once they are written, and one flipped bit changes only
- * one. A file that can't be read counts as written. */
+/* Returns whether the first write to an open segment has reached the disk. A segment begins with
+ * three words: its format, the checksums of its first batch, and the number of entries in that
+ * batch. All three are nonzero once they are written. Two nonzero words are enough, so that one
+ * flipped bit can't change the result. A file that can't be read counts as written. */
 static bool is_written(const char *path) {
     uint64_t words[3] = {0};
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -200,7 +212,7 @@ static bool is_written(const char *path) {
 
 static bool is_open(const struct listing *listing, int i) {
     uint64_t counter;
-    return is_named(listing->files[i]->d_name, "open-", &counter, 1);
+    return parse_name(listing->files[i]->d_name, "open-", &counter, 1);
 }
 
 static bool has_open_entries(const struct listing *listing) {
@@ -212,17 +224,19 @@ static bool has_open_entries(const struct listing *listing) {
     return has_entries;
 }
 
-/* libraft must never read past the end of an open segment: it then fails, and frees memory twice.
- * That happens if the segment is nearly full or cut short, or if a batch's number of entries is
- * damaged. With zeros behind the entries, libraft finds a wrong checksum instead. */
+/* Pads an open segment with zeros, because libraft fails and frees memory twice if it reads past
+ * the end of the file. It would do so if the segment is nearly full or cut short, or if a batch's
+ * number of entries is damaged. With the padding, libraft finds a wrong checksum instead. */
 static bool make_room_at_end(const char *path) {
     struct stat status;
     return stat(path, &status) == 0 &&
            (status.st_size >= OPEN_SEGMENT_BYTES || truncate(path, OPEN_SEGMENT_BYTES) == 0);
 }
 
-/* libraft refuses a segment without a beginning unless all of it is zeros. But a loss of power can
- * tear the first write, and keep only its later sectors. That write was never acknowledged. */
+/* Pads the open segments that have entries, and removes the others. A loss of power can tear a
+ * segment's first write so that only its later sectors reach the disk. libraft would refuse such a
+ * file, which begins with zeros but isn't all zeros. Removing it is safe, because the torn write
+ * was never acknowledged. */
 static enum error_code prepare_open(const struct listing *listing, struct error *error) {
     char path[PATH_MAX];
     for (int i = 0; i < listing->count; i++) {
@@ -242,7 +256,7 @@ static uint64_t find_gap(const struct listing *listing) {
     uint64_t range[2];
     uint64_t last = listing->last_index;
     for (int i = listing->run_end; i < listing->count; i++) {
-        if (!is_closed(listing, i, range)) {
+        if (!parse_closed(listing, i, range)) {
             continue;
         }
         if (range[0] > last + 1) {
@@ -253,15 +267,19 @@ static uint64_t find_gap(const struct listing *listing) {
     return 0;
 }
 
+/* Removes the closed segments that an interrupted truncation or snapshot installation has left
+ * behind. Returns ERROR_CORRUPT instead if the files show that a part of the log was lost. */
 static enum error_code remove_leftovers(const struct listing *listing, uint64_t high_water,
                                         struct error *error) {
-    /* libraft would delete the orphan, which may be the only copy of the group's state. */
+    /* libraft would delete a snapshot that lacks its file `.meta`. If that snapshot is newer than
+     * the log, it may be the only copy of the group's state, so refuse to start. */
     if (listing->orphan_index > listing->last_index) {
         return error_set(error, ERROR_CORRUPT, "%s/%s.meta is missing", listing->folder,
                          listing->orphan);
     }
     uint64_t after_gap = find_gap(listing);
-    /* A mark of 0 was lost, and so can't vouch that the entries after a gap were given up. */
+    /* A high-water mark of 0 means that the mark's file was lost. The mark then can't prove that
+     * the entries after a gap were discarded on purpose. */
     bool was_interrupted = high_water <= listing->last_index && !has_open_entries(listing) &&
                            (high_water != 0 || after_gap == 0);
     if (was_interrupted) {
@@ -275,8 +293,9 @@ static enum error_code remove_leftovers(const struct listing *listing, uint64_t 
                                       listing->folder, after_gap);
 }
 
-/* A process that was killed may have written a vote, or lowered the mark, only into the page cache.
- * This process acts on what it reads, so a loss of power must not take that back. */
+/* Syncs the files that hold the term, the vote and the high-water mark. If the previous process was
+ * killed, its last writes to them may be only in the page cache. This process acts on what it reads
+ * there, so those values must survive a loss of power. */
 static enum error_code sync_small_files(const char *directory, struct error *error) {
     static const char *const names[] = {"high-water", "raft/metadata1", "raft/metadata2", "raft"};
     enum error_code code = ERROR_OK;
@@ -307,7 +326,7 @@ bool log_files_remove_needless(const char *directory, const char *words) {
     if (listing_init(&listing, directory, NULL) == ERROR_OK &&
         read_numbers(words, BLAME, blamed, 2) != NULL && blamed[1] <= listing.snapshot) {
         for (int i = listing.run_begin; i < listing.run_end && !is_removed; i++) {
-            is_removed = is_closed(&listing, i, range) && range[0] == blamed[0] &&
+            is_removed = parse_closed(&listing, i, range) && range[0] == blamed[0] &&
                          range[1] == blamed[1] &&
                          remove_closed(&listing, 0, i + 1, NULL) == ERROR_OK;
         }

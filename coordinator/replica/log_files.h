@@ -7,14 +7,16 @@
 
 #include "base/error.h"
 
-/* Finishes what a crash has interrupted, and syncs what the node is about to rely on. Call this
- * before raft_init. `high_water` is the mark of mark.h. Returns ERROR_CORRUPT, and changes nothing,
- * if the names of the files show that a part of the log is missing. Returns ERROR_INVALID for a
- * foreign file that libraft can't ignore. */
+/* Completes a truncation or snapshot installation that a crash has interrupted, and syncs the files
+ * that the node is about to rely on. Call this before raft_init. `high_water` is the high-water
+ * mark (mark.h). Returns ERROR_CORRUPT, and changes nothing, if the names of the files show that a
+ * part of the log is missing. Returns ERROR_INVALID for a foreign file that libraft can't
+ * ignore. */
 enum error_code log_files_prepare(const char *directory, uint64_t high_water, struct error *error);
 
-/* `words` is libraft's text about a failed load. If the text blames a segment whose entries are all
- * in the snapshot, removes the segments up to that one, and returns true. */
+/* Call this after libraft has failed to load the log, with its error message as `words`. If the
+ * message names a damaged segment whose entries are all covered by the snapshot, removes that
+ * segment and all older segments, and returns true. */
 bool log_files_remove_needless(const char *directory, const char *words);
 
 /* Removes all closed segments, because a snapshot has replaced them. Returns whether it did. */

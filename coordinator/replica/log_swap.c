@@ -1,7 +1,9 @@
-/* Exchanges a stopped node's log for a new one (log_swap.h). The new log is written as
- * OLD_LOG_PREFIX<new incarnation>, and then swaps names with raft/. */
+/* Exchanges a stopped node's log for a new log (log_swap.h). The new log is written to the folder
+ * raft-before-<new incarnation>, which then swaps names with raft/. So afterwards that folder holds
+ * the old log. */
 #include "log_swap.h"
 
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -36,6 +38,7 @@ static enum error_code write_log(const struct replica_options *options, const ch
                                  const struct raft_snapshot *snapshot, struct error *error) {
     struct log_writer writer = {.status = RAFT_BUSY};
     struct raft_io *io = &writer.io;
+    assert(snapshot->configuration.n == 1);
     replica_no_transport_init(&writer.transport);
     int code = raft_uv_init(io, options->loop, path, &writer.transport);
     if (code != 0) {
@@ -45,8 +48,8 @@ static enum error_code write_log(const struct replica_options *options, const ch
     code = io->init(io, snapshot->configuration.servers[0].id, options->node);
     code = code != 0 ? code : io->set_term(io, snapshot->term);
     code = code != 0 ? code : io->snapshot_put(io, 0, &writer.put, snapshot, on_put);
-    /* raft_uv doesn't report a failed write, but sets a timer to try again. Then no request is
-     * under way. */
+    /* If the write fails, raft_uv doesn't call on_put, but sets a timer to try again. So don't wait
+     * for the callback; run the loop only until no request is under way. */
     while (options->loop->active_reqs.count > 0) {
         (void)uv_run(options->loop, UV_RUN_ONCE);
     }
@@ -60,7 +63,8 @@ static enum error_code write_log(const struct replica_options *options, const ch
     return code == 0 ? ERROR_OK : ERROR_IO;
 }
 
-/* A folder that is named after a later incarnation than the log's was never swapped in. */
+/* Removes the new logs that interrupted recoveries have left behind. If a folder's name has a later
+ * incarnation than the present log has, that folder was never swapped with raft/. */
 static void remove_unfinished(const char *directory, uint64_t incarnation) {
     DIR *stream = opendir(directory);
     if (stream == NULL) {

@@ -32,7 +32,8 @@ static enum error_code describe_loaded(struct replica *replica, uint64_t next_bo
     return ERROR_OK;
 }
 
-/* With no wall time, the boot number rises by exactly one. */
+/* Opens the data directory. Passes 0 as the wall time, so that the boot number rises by exactly
+ * one. recovery_replace_log relies on that to notice whether the node has run in between. */
 static enum error_code open_storage(const struct replica_options *options, struct storage *storage,
                                     struct error *error) {
     return storage_open(storage, options->directory, options->cluster, options->node,
@@ -90,7 +91,8 @@ static enum error_code store_state(const struct replica_options *options,
                                    const struct state *state, char ret_old_log[PATH_MAX],
                                    struct error *error) {
     struct buffer bytes;
-    /* Index 1 would mark the members as those of a bootstrap (members.c). */
+    /* Add 2 to the last index, so that the configuration's index is above 1 even if the old log is
+     * empty. members.c takes a configuration at index 1 for that of a bootstrap. */
     struct raft_snapshot snapshot = {
         .index = held->last_log_index + 2,
         .term = (held->term > state->leader_term ? held->term : state->leader_term) + 1,
@@ -136,7 +138,7 @@ enum error_code recovery_replace_log(const struct replica_options *options,
                                      struct command_recover recover, char ret_old_log[PATH_MAX],
                                      struct error *error) {
     struct storage storage;
-    uint64_t held_incarnation = held->state->incarnation; /* `copy` may be the same state */
+    uint64_t held_incarnation = held->state->incarnation; /* read now: `copy` may be held->state */
     if (open_storage(options, &storage, error) != ERROR_OK) {
         return error->code;
     }

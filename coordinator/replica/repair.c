@@ -6,15 +6,17 @@
  * and hands the leadership over if it is elected.
  *
  * Raft's own transfer of a snapshot can't help, because libraft ignores a snapshot whose entries
- * are in its log. So the leader sends its present state in a message of ours. The node takes that
- * state when its log has reached the same entry, and then writes a new snapshot. */
+ * are in its log. So the leader sends its present state in Noctua's own message STATE. The node
+ * takes that state when its log has reached the same entry, and then writes a new snapshot. */
 #include <string.h>
 
 #include "base/log.h"
 #include "replica_private.h"
 
 #define REPAIR_EVERY_MS 1000
-#define RECORD_EVERY_MS 60000 /* a bug may damage a state again and again */
+/* A peer's repairs are recorded in the Raft log at most this often, because a bug may damage its
+ * state again and again. */
+#define RECORD_EVERY_MS 60000
 
 /* --- the damaged node --- */
 
@@ -29,7 +31,7 @@ void replica_distrust_state(struct replica *replica, const char *why) {
 void replica_receive_state(struct replica *replica, const struct wire_state *state) {
     if (state->term < raft_current_term(&replica->raft) ||
         raft_state(&replica->raft) == RAFT_LEADER) {
-        return; /* the present leader will find the damage too */
+        return; /* from a deposed leader; the present leader will find the damage too */
     }
     replica_distrust_state(replica, "it differs from the majority's");
     buffer_finish(&replica->replacement);
@@ -43,7 +45,9 @@ void replica_take_replacement(struct replica *replica) {
         raft_last_applied(&replica->raft) < replica->replacement_log_index) {
         return;
     }
-    /* If this node has skipped a later entry already, the leader has to send a newer state. */
+    /* A damaged node skips the entries that it should apply. If it has already skipped an entry
+     * that is newer than the received state, discard that state; the leader has to send a newer
+     * state. */
     if (replica->changed_log_index <= replica->replacement_log_index &&
         replica_restore_state(replica, bytes->data, bytes->size_bytes)) {
         LOG_EVENT(STATE_REPLACED, LOG_U64("index", replica->state->applied_index));
@@ -102,7 +106,7 @@ void replica_repair_peer(struct replica *replica, struct peer *peer) {
         peer->unrecorded_index = replica->audit.index;
     }
     send_state(replica, peer);
-    peer->is_asked = false; /* the next audit shows whether that has helped */
+    peer->is_asked = false; /* begin another audit, which shows whether the repair has worked */
 }
 
 void replica_record_repair(struct replica *replica, struct peer *peer) {

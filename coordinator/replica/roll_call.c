@@ -1,11 +1,13 @@
-/* Finds out before a recovery whether another node of the group still runs (replica/recovery.h).
- * As in first_start.c, the links' HELLO is both question and answer. */
+/* Finds out before a recovery whether another node of the group still runs (replica/recovery.h). As
+ * in first_start.c, no special message is needed: the HELLO that opens each link tells enough about
+ * the peer. */
 #include "replica/recovery.h"
 
 #include "base/text.h"
 #include "replica_private.h"
 
-/* Only one end of a link dials, so this node must wait for a peer's next attempt. */
+/* How long to wait for peers. Only one of two nodes opens the connection between them, so this node
+ * must wait until a peer's longest pause between attempts has passed. */
 #define ROLL_CALL_MS (PEERS_BACKOFF_MAX_MS + 1000)
 
 struct roll_call {
@@ -36,7 +38,8 @@ static void fill_hello(struct peer_hello *hello, void *context) {
     (void)TEXT_COPY(hello->version, call->options->version);
 }
 
-/* A peer that waits for its first start, or to be added, has nothing of the group. */
+/* Notes a peer that runs and has a log, and refuses every link. A peer that still waits for its
+ * first start, or to be added to the group, has none of the group's data, and doesn't count. */
 static enum peers_refusal check_hello(const struct peer_hello *hello, struct error *reason,
                                       void *context) {
     struct roll_call *call = context;
@@ -48,7 +51,8 @@ static enum peers_refusal check_hello(const struct peer_hello *hello, struct err
     return PEERS_REFUSAL_OTHER;
 }
 
-/* A peer that this node dials may refuse before it sends its HELLO. */
+/* A peer to which this node connects may refuse the link without sending its own HELLO. The
+ * refusals below also show that the peer is running. */
 static void on_refused(uint64_t id, enum peers_refusal refusal, const char *reason, void *context) {
     (void)reason;
     if (refusal == PEERS_REFUSAL_STORAGE || refusal == PEERS_REFUSAL_LOG_BEHIND ||

@@ -1,16 +1,17 @@
 /* Stores the term, the vote, the high-water mark and the peers' marks, and measures the free
- * space, without making the main loop wait for the disk. What is wanted collects in a batch, and a
+ * space, without making the main loop wait for the disk. Requests are collected in a batch, and a
  * thread of libuv's pool carries out one batch at a time.
  *
- * libraft takes a term or a vote for stored as soon as it has asked for that. So whatever could
- * show the new value has to wait here instead:
+ * libraft assumes that a term or a vote is durable as soon as its call to store it returns. So this
+ * file delays everything that could reveal a new value before it is really on the disk:
  *
  *   - A safeguard is a new term, a vote, or a lower high-water mark. Every later Raft message, and
  *     every later change of the log, waits until the safeguard is durable.
  *   - libraft learns that entries are stored, and acknowledges them, only after the file
  *     high-water covers them.
  *
- * A node that dies while they wait looks to the others as if it had died before libraft asked. */
+ * If the node dies during such a delay, it looks to the other nodes as if it had died before
+ * libraft asked for the write. */
 #include <assert.h>
 #include <errno.h>
 #include <string.h>
@@ -18,7 +19,7 @@
 
 #include "replica_private.h"
 
-/* --- on the other thread, which has the batch `under_way` and the files to itself --- */
+/* --- on the pool's thread, which alone uses the batch `under_way` and the files --- */
 
 static bool fail_file(const struct replica *replica, struct small_batch *batch, const char *name) {
     (void)error_set(&batch->error, ERROR_IO, "data directory %s: can't write %s: %s",
@@ -26,8 +27,8 @@ static bool fail_file(const struct replica *replica, struct small_batch *batch, 
     return false;
 }
 
-/* raft_uv's set_term and set_vote share no memory with its other functions, except for the text of
- * an error. */
+/* Calling raft_uv's set_term and set_vote on this thread is safe, because they share no memory with
+ * raft_uv's other functions, except for the text of an error. */
 static bool store_term_and_vote(struct replica *replica, struct small_batch *batch) {
     if (batch->stores_term) {
         batch->raft_code = replica->disk.set_term(&replica->io, batch->term);
@@ -103,6 +104,7 @@ static void on_batch_ended(uv_work_t *work, int status) {
     struct replica *replica = work->data;
     struct small_writes *writes = &replica->writes;
     assert(status == 0); /* nobody cancels the work */
+    assert(writes->begun_count == writes->ended_count + 1);
     writes->ended_count++;
     take_results(replica, &writes->under_way);
     resume_due(replica, &writes->held);
@@ -123,7 +125,8 @@ void replica_begin_writes(struct replica *replica) {
     if (!writes->is_wanted || replica_is_writing(replica)) {
         return;
     }
-    /* After a failure an empty batch still goes round, so that the waiters end in the usual way. */
+    /* If the replica has failed, write nothing more, but still run an empty batch. Its completion
+     * resumes the waiters in the usual way. */
     writes->wanted.high_water = writes->high_water;
     writes->under_way = replica->failed ? (struct small_batch){0} : writes->wanted;
     writes->wanted = (struct small_batch){0};
@@ -141,13 +144,16 @@ void replica_drain_writes(struct replica *replica, void (*on_drained)(struct rep
     }
 }
 
-/* Returns the batch that the next turn of the loop begins, or that follows the one under way. */
+/* Returns the batch that collects new writes, and asks for it to be run. It begins in the loop's
+ * next turn, or when the batch that is under way has ended. */
 static struct small_batch *next_batch(struct replica *replica) {
     replica->writes.is_wanted = true;
     replica_wake(replica);
     return &replica->writes.wanted;
 }
 
+/* Like next_batch, but later Raft messages and changes of the log wait until this batch is
+ * durable. */
 static struct small_batch *next_safeguard(struct replica *replica) {
     replica->writes.safeguard_batch = replica->writes.begun_count + 1;
     return next_batch(replica);
@@ -157,7 +163,7 @@ void replica_store_term(struct replica *replica, raft_term term) {
     struct small_batch *batch = next_safeguard(replica);
     batch->stores_term = true;
     batch->term = term;
-    batch->stores_vote = false; /* a vote that still waits was of an older term */
+    batch->stores_vote = false; /* an unwritten vote belongs to an older term */
     batch->vote = 0;
 }
 

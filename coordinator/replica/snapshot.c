@@ -1,14 +1,17 @@
 /* Writes, checks and reads the bytes of a snapshot (see snapshot.h). */
 #include "snapshot.h"
 
-#define OPENSSL_SUPPRESS_DEPRECATED /* the newer functions allocate, and so may fail */
+#include <assert.h>
+
+/* Use the old SHA256_* functions, because OpenSSL's newer functions allocate, and so may fail. */
+#define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/sha.h>
 #include <string.h>
 
 #include "codec/state_codec.h"
 
-/* A snapshot begins with one of these protobuf tags. They differ in four bits, so a flipped bit
- * can't hide the checksum. */
+/* A snapshot's first byte is one of these two protobuf tags, and shows whether it has a checksum.
+ * The tags differ in four bits, so a flipped bit can't make a checksum look absent. */
 #define TAG_VERSION 0x08  /* field 1 */
 #define TAG_CHECKSUM 0x7a /* field 15, which noctua.proto reserves */
 
@@ -40,6 +43,7 @@ enum snapshot_condition snapshot_check(const void *bytes, size_t size_bytes) {
 
 enum error_code snapshot_encode(const struct state *state, struct buffer *out,
                                 struct error *error) {
+    assert(out->size_bytes == 0);
     bool has_checksum = state_has(state, FEATURE_CHECKSUMS);
     if (has_checksum && buffer_append_room(out, SNAPSHOT_HEAD_BYTES) == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for a snapshot");
@@ -60,7 +64,8 @@ enum error_code snapshot_decode(const void *bytes, size_t size_bytes, struct sta
     size_t head_bytes = condition == SNAPSHOT_INTACT ? SNAPSHOT_HEAD_BYTES : 0;
     enum error_code code = codec_decode_state((const uint8_t *)bytes + head_bytes,
                                               size_bytes - head_bytes, into, error);
-    /* Every newer version writes a checksum. Without one, whatever looks new is damage. */
+    /* Every newer version writes a checksum. So in a snapshot without a checksum, an unknown field
+     * or value can't come from a newer version, and must be damage. */
     if (code == ERROR_UNSUPPORTED && condition == SNAPSHOT_UNCHECKED) {
         return error_set(error, ERROR_CORRUPT, "it has a field or value that no version writes");
     }

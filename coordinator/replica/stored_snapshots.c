@@ -22,7 +22,7 @@ void replica_remember_snapshot(struct replica *replica, const struct raft_snapsh
 }
 
 void replica_renew_snapshot(struct replica *replica) {
-    raft_set_snapshot_threshold(&replica->raft, 1); /* machine_snapshot sets it back */
+    raft_set_snapshot_threshold(&replica->raft, 1); /* machine_snapshot restores the threshold */
 }
 
 void replica_discard_snapshots(struct replica *replica) {
@@ -37,7 +37,8 @@ static void on_barrier(void *context, enum error_code code) {
 
 bool replica_check_stored_snapshot(struct replica *replica, const struct raft_snapshot *snapshot) {
     const struct stored_snapshot read = describe(snapshot);
-    /* The snapshot that was read is the one before the newest while the newest is being written. */
+    /* While the newest snapshot is still being written, libraft reads the previous snapshot. So
+     * compare with whichever of the two remembered snapshots has the same index. */
     const struct stored_snapshot *written =
         &replica->stored[replica->stored[0].log_index == read.log_index ? 0 : 1];
     if (written->log_index == read.log_index &&
@@ -46,7 +47,8 @@ bool replica_check_stored_snapshot(struct replica *replica, const struct raft_sn
     }
     LOG_EVENT(SNAPSHOT_DAMAGED, LOG_U64("log_index", read.log_index));
     replica_renew_snapshot(replica);
-    /* libraft takes a snapshot only if an entry follows the last snapshot. */
+    /* libraft takes a snapshot only if an entry follows the last snapshot, so append a barrier
+     * entry. */
     replica_barrier(replica, on_barrier, NULL);
     return false;
 }

@@ -42,7 +42,8 @@ static mode_t own_rights(const char *path) {
            (access(path, X_OK) == 0 ? S_IXUSR : 0);
 }
 
-/* A file that can't be read, or that isn't `wanted`, stays empty in the copy. */
+/* Copies a file, with the access rights that this process has to the original. The copy stays empty
+ * if the original can't be opened, or if `is_wanted` is false. */
 static enum error_code copy_file(const char *from, const char *to, bool is_wanted,
                                  struct error *error) {
     int out = open(to, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, own_rights(from));
@@ -68,7 +69,8 @@ static enum error_code copy_file(const char *from, const char *to, bool is_wante
 
 struct copying {
     const struct trial *trial;
-    /* The room that open log segments take. A start cuts them to their content, or deletes them. */
+    /* The disk space that open log segments take. It counts as free, because a start truncates
+     * those segments to their content, or deletes them. */
     uint64_t reclaimed_bytes;
 };
 
@@ -80,8 +82,8 @@ static bool is_read_by_start(const char *name) {
 static enum error_code copy_folder(struct copying *copying, const char *from, const char *to,
                                    bool is_log, struct error *error);
 
-/* Of the folders only raft/ is copied. The others hold what a start doesn't read, such as the
- * output of programs. */
+/* Copies one entry of a folder. `is_log` says that the folder is raft/. All other subfolders are
+ * created empty, because they hold what a start doesn't read, such as the output of programs. */
 static enum error_code copy_entry(struct copying *copying, const char *from_folder,
                                   const char *to_folder, const char *name, bool is_log,
                                   struct error *error) {
@@ -126,7 +128,8 @@ static enum error_code copy_folder(struct copying *copying, const char *from, co
     return code;
 }
 
-/* The copy of a running node's directory has no log, so make it that of a node that joins. */
+/* The copy of a running node's directory has no log. So mark the copy as the directory of a node
+ * that joins a group, which may start without a log. */
 static enum error_code forget_log(const struct trial *trial, struct error *error) {
     struct storage storage;
     uint64_t id = replica_node_id(trial->cluster, trial->node);
@@ -140,8 +143,8 @@ static enum error_code forget_log(const struct trial *trial, struct error *error
     return code;
 }
 
-/* libraft needs direct I/O, except on tmpfs, ZFS and UBIFS. A file without a name tests that, and
- * leaves no trace. */
+/* Whether the file system lacks direct I/O, which libraft needs except on tmpfs, ZFS and UBIFS. The
+ * test uses an unnamed file (O_TMPFILE), so it leaves nothing in the directory. */
 static bool lacks_direct_io(const char *directory, const struct statfs *disk) {
     enum { TMPFS = 0x01021994, ZFS = 0x2fc12fc1, UBIFS = 0x24051905 };
     int fd = open(directory, O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR);
@@ -153,8 +156,8 @@ static bool lacks_direct_io(const char *directory, const struct statfs *disk) {
     return lacks && disk->f_type != TMPFS && disk->f_type != ZFS && disk->f_type != UBIFS;
 }
 
-/* Checks the file system of `directory`. `place` is that directory, or its parent while it is
- * missing. */
+/* Checks that the file system of `directory` has direct I/O, and room for a log segment. `place` is
+ * the path to examine: the directory itself, or its parent if the directory doesn't exist yet. */
 static enum error_code check_disk(const char *directory, const char *place,
                                   uint64_t reclaimed_bytes, struct error *error) {
     struct statfs disk;
@@ -179,7 +182,7 @@ static enum error_code make_copy(const struct trial *trial, struct error *error)
         (void)TEXT_COPY(path, trial->directory);
         const char *parent = dirname(path);
         if (!trial->may_make) {
-            return ERROR_OK; /* the start itself says what is missing */
+            return ERROR_OK; /* the trial start will report the missing directory */
         }
         return access(parent, W_OK | X_OK) == 0 ? check_disk(trial->directory, parent, 0, error)
                                                 : error_set(error, ERROR_IO, "can't make %s: %s",
@@ -193,7 +196,8 @@ static enum error_code make_copy(const struct trial *trial, struct error *error)
 
 enum error_code trial_prepare(const struct trial *trial, struct error *error) {
     enum error_code code = make_copy(trial, error);
-    /* A fault of the temporary folder must not look like one of the node. */
+    /* If the temporary folder's file system is unfit, return ERROR_UNAVAILABLE, so that the fault
+     * isn't blamed on the node's data directory. */
     if (code == ERROR_OK && check_disk(trial->copy, trial->folder, 0, error) != ERROR_OK) {
         code = error->code = ERROR_UNAVAILABLE;
     }

@@ -1,21 +1,23 @@
-/* Checks the term and the vote, which libraft stores without a checksum (raft/metadata1 and
- * metadata2). A node that has forgotten either could vote twice in a term.
+/* Detects damage to the Raft term and vote, which libraft stores without a checksum (in
+ * raft/metadata1 and metadata2). A node that has forgotten either could vote twice in a term.
  *
- * Those files can't take a checksum, because older versions must still read them. So the file
- * `vote` holds a copy that has one (slots.h). The copy is written after libraft's file, and nothing
- * waits for its sync. It may therefore be older than libraft's file, also because an older version
- * has run meanwhile, but never newer.
+ * A checksum can't be added to those files, because older versions must still read them. So the
+ * file `vote` holds a copy with a checksum (slots.h). The copy is written after libraft's file, and
+ * nothing waits for its sync; an older version doesn't write it at all. So the copy may be older
+ * than libraft's file, but never newer.
  *
- * A term that damage has raised a little goes unnoticed. That is safe, because any node may begin a
- * higher term at any time. A term that is far too high would spread, and use up the group's
- * terms. */
+ * If damage raises the term a little, that goes unnoticed. It is safe, because any node may begin a
+ * higher term at any time. A term that is far too high is refused, because it would spread to the
+ * other nodes and use up the group's term numbers. */
 #include <errno.h>
 #include <string.h>
 
 #include "replica_private.h"
 
 #define VOTE_MAGIC UINT64_C(0x6e6f637475615654)
-#define TERM_LEAD_MAX (UINT64_C(1) << 20) /* elections, which the copy and the log have missed */
+/* The stored term counts as damaged if it exceeds the terms of both the copy and the log by more
+ * than this number. */
+#define TERM_LEAD_MAX (UINT64_C(1) << 20)
 
 enum { WORD_TERM, WORD_VOTE, WORD_COUNT };
 

@@ -1,7 +1,8 @@
-/* `noctuad --check-config`. The check has no list of what a start needs. It runs the start itself,
- * in a child process and on a copy of the data directory (replica/trial.h), up to the moment at
- * which the event loop would begin. So it fails wherever the start would, with the same words. It
- * contacts nobody, and so can't know whether the peers will accept the node. */
+/* Implements `noctuad --check-config`. Instead of testing a list of requirements, the check runs
+ * the real start-up code, up to the moment at which the event loop would begin. It does so in a
+ * child process, on a copy of the data directory (replica/trial.h). So the check fails wherever a
+ * real start would, with the same message. It contacts no other host, and so can't know whether the
+ * peers will accept the node. */
 #include "setup/check.h"
 
 #include <errno.h>
@@ -25,7 +26,7 @@
 #include "replica/trial.h"
 
 #define EXIT_WRONG 2
-#define EXIT_NOT_TRIED 3 /* of one trial, whose temporary folder was of no use */
+#define EXIT_NOT_TRIED 3 /* the trial couldn't be made in this temporary folder */
 #define CERTIFICATE_WARNING_DAYS 7
 /* Before each start, the systemd unit lets the node's user read the files in this directory. */
 #define TLS_OF_UNIT "/etc/noctua/tls"
@@ -79,7 +80,8 @@ static int tell_not_tried(const struct noctuad *node, const char *why) {
     return EXIT_NOT_TRIED;
 }
 
-/* Runs in the child. `folder` is empty, and is removed afterwards. */
+/* Runs the trial start in the child process, and returns the child's exit status. `folder` is an
+ * empty temporary folder, which the parent removes afterwards. */
 static int try_start(struct noctuad *node, const char *user, const char *folder) {
     struct node_config *config = &node->config;
     struct error error = {ERROR_OK, ""};
@@ -112,6 +114,7 @@ static int try_start(struct noctuad *node, const char *user, const char *folder)
     return EXIT_SUCCESS;
 }
 
+/* A callback for nftw that makes each directory accessible, so that its files can be removed. */
 static int open_up(const char *path, const struct stat *status, int kind, struct FTW *place) {
     (void)place;
     if (S_ISDIR(status->st_mode) && kind != FTW_NS) {
@@ -120,8 +123,9 @@ static int open_up(const char *path, const struct stat *status, int kind, struct
     return 0;
 }
 
-/* Waits for the child. A signal that asks this process to end, ends the child, and is left pending.
- * The caller has blocked `signals`. */
+/* Waits for the child to exit, and returns false if that fails. The caller has blocked `signals`.
+ * If a signal such as SIGTERM arrives, kills the child and raises the signal again. The signal then
+ * stays pending until the caller has cleaned up and unblocks it. */
 static bool wait_for_child(pid_t child, const sigset_t *signals, int *ret_status) {
     int number = 0;
     pid_t ended;
@@ -135,8 +139,9 @@ static bool wait_for_child(pid_t child, const sigset_t *signals, int *ret_status
     return ended == child;
 }
 
-/* The child ends without closing its modules, whose threads may still write to the copy. So the
- * parent removes the copy, and holds back signals until it has done so. */
+/* Runs a trial start in a child process, with a temporary folder under `place`. The child exits
+ * without closing its modules, whose threads may write to the copy until then. So the parent
+ * removes the copy, and blocks signals until it has done so. */
 static int try_start_in_child(struct noctuad *node, const char *user, const char *place) {
     enum { OPEN_FOLDERS_MAX = 8 };
     static const int awaited[] = {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGQUIT};
@@ -156,7 +161,7 @@ static int try_start_in_child(struct noctuad *node, const char *user, const char
     (void)sigprocmask(SIG_BLOCK, &signals, &before);
     pid_t child = fork();
     if (child == 0) {
-        (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* it holds the node's ports */
+        (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* an orphan would hold the node's ports */
         (void)sigprocmask(SIG_SETMASK, &before, NULL);
         _exit(try_start(node, user, folder));
     }
@@ -172,7 +177,8 @@ static int try_start_in_child(struct noctuad *node, const char *user, const char
                              : tell_failure(node, user, strsignal(WTERMSIG(status)));
 }
 
-/* A read-only container usually has nothing but /dev/shm. */
+/* Tries several places for the temporary folder, until a trial can be made in one of them. In a
+ * container with a read-only file system, usually only /dev/shm is writable. */
 static int try_start_somewhere(struct noctuad *node, const char *user) {
     const char *const places[] = {getenv("TMPDIR"), "/tmp", "/var/tmp", "/dev/shm"};
     for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {
@@ -204,8 +210,9 @@ static int check_identity(struct noctuad *node, const char *user) {
     return EXIT_SUCCESS;
 }
 
-/* Root can read and write everything, so it goes on as the user who will run the node. Stores that
- * user's name, or "" if the user stays the same. */
+/* If this process runs as root, switches to the user who will run the node, because a check as root
+ * would miss wrong permissions. Stores that user's name in `user`, which stays empty if the user
+ * doesn't change. Returns an exit status. */
 static int become_user_of_node(struct noctuad *node, char user[NAME_SIZE]) {
     struct error error = {ERROR_OK, ""};
     uid_t caller = geteuid();

@@ -1,12 +1,13 @@
 /* `noctuad install` puts the files of a bundle (config/bundle.h) in their places. It replaces no
  * file, and never touches the data directory: the node makes that itself, after `first_start` has
- * asked the peers. So a bundle that is installed again on a wiped machine gives no node a second
- * vote.
+ * asked the peers. So installing a bundle again on a wiped machine can't create a node that has
+ * forgotten its vote and votes twice.
  *
  * The node's key is written first. A machine that has the bundle's key is this node's machine, so
  * the command may be repeated there, and adds what is missing. */
 #include "setup/install.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -34,7 +35,7 @@ enum presence { FILE_MISSING, FILE_SAME, FILE_DIFFERS };
 
 struct target {
     const char *directory;
-    struct bundle_file file; /* its text is a copy, with the last line's end */
+    struct bundle_file file; /* its text is an allocated copy, with a final newline added */
     bool is_private;         /* only the node's user may read it */
     enum presence presence;
 };
@@ -42,14 +43,16 @@ struct target {
 struct work {
     struct installation installation;
     struct bundle bundle;
-    char directory[CONFIG_PATH_SIZE];                                /* of the configuration */
+    /* The directory of the configuration file. */
+    char directory[CONFIG_PATH_SIZE];
     struct target targets[BUNDLE_TLS_COUNT + BUNDLE_SECRET_MAX + 1]; /* the key comes first */
     uint32_t target_count;
 };
 
 /* --- the bundle --- */
 
-/* Unlike file_read, this also reads a pipe. `text` has room for BUNDLE_TEXT_MAX + 1 bytes. */
+/* Reads the bundle from `path`, or from standard input if `path` is NULL. Unlike file_read, this
+ * also works for a pipe. `text` has room for BUNDLE_TEXT_MAX + 1 bytes. */
 static enum error_code read_text(const char *path, char *text, size_t *ret_size_bytes,
                                  struct error *error) {
     if (path == NULL && isatty(STDIN_FILENO) != 0) {
@@ -75,7 +78,8 @@ static enum error_code read_text(const char *path, char *text, size_t *ret_size_
     return code;
 }
 
-/* A bundle must not choose where root writes. */
+/* Checks that `path` is the subdirectory named `key` of the configuration's directory. The command
+ * usually runs as root, so a bundle must not be able to make it write anywhere else. */
 static enum error_code check_is_beside(const struct work *work, const char *key, const char *path,
                                        struct error *error) {
     char beside[PATH_MAX];
@@ -105,6 +109,7 @@ static enum presence find_presence(const struct target *target) {
 }
 
 static void add_target(struct work *work, const char *directory, struct bundle_file file) {
+    assert(work->target_count < ARRAY_LENGTH(work->targets));
     struct target *target = &work->targets[work->target_count++];
     size_t size = strlen(file.text) + sizeof "\n";
     char *text = allocate_zeroed(size);
@@ -133,8 +138,9 @@ static enum error_code list_targets(struct work *work, struct error *error) {
     return ERROR_OK;
 }
 
-/* Loads the certificate as the node will, from a temporary copy. A damaged key that was installed
- * would make this machine refuse the intact bundle. */
+/* Loads the bundle's certificate and key as the node will, but from a temporary copy. This check
+ * must precede the installation: once a damaged key is installed, this machine would refuse the
+ * intact bundle, because its key differs. */
 static enum error_code load_certificate(const struct work *work, struct tls_identity **ret_identity,
                                         struct error *error) {
     struct node_config config = work->installation.config;
@@ -179,8 +185,10 @@ static void tell_whose_machine(const struct installation *installation) {
     }
 }
 
-/* Refuses a machine that lacks the bundle's key, and has other files or another node's data. A
- * rebuilt machine may have this node's data without the key. */
+/* Checks that this machine isn't set up for another node. A machine that already has the bundle's
+ * key passes. Any other machine is refused if it has another node's data, or a file that differs
+ * from the bundle's. This node's own data is accepted, because a rebuilt machine may have kept its
+ * data but not its key. */
 static enum error_code check_is_free(const struct work *work, struct error *error) {
     const struct node_config *config = &work->installation.config;
     if (work->targets[0].presence == FILE_SAME) {
@@ -205,8 +213,8 @@ static enum error_code check_is_free(const struct work *work, struct error *erro
     return ERROR_OK;
 }
 
-/* Refuses the data of a group that had the same names. Its node would bring the old group's spec
- * and history into the new group. */
+/* Refuses a data directory from an earlier group with the same group and node names. A node that
+ * started on that data would bring the old group's spec and history into the new group. */
 static enum error_code check_data(const struct work *work, const struct tls_identity *identity,
                                   struct error *error) {
     const struct node_config *config = &work->installation.config;
@@ -228,8 +236,9 @@ static enum error_code check_data(const struct work *work, const struct tls_iden
 
 /* --- writing --- */
 
-/* The node runs as the owner of its data directory. If root installs for that user, the user's
- * group gets to read the keys. */
+/* Returns the Unix group for the private files. The node runs as the owner of its data directory.
+ * If root installs for another user, the files get the data directory's group, so that the node can
+ * read its keys. */
 static gid_t find_group(const char *data) {
     struct stat status;
     bool is_for_another = geteuid() == 0 && stat(data, &status) == 0 && status.st_uid != 0;
@@ -326,11 +335,13 @@ int install_bundle(const char *bundle_path, const char *config_path) {
     work.installation.config_path = config_path;
     const char *path = bundle_path != NULL && text_equal(bundle_path, "-") ? NULL : bundle_path;
     char *text = allocate_zeroed(BUNDLE_TEXT_MAX + 1);
-    (void)setvbuf(stdout, NULL, _IOLBF, 0); /* keeps the order of lines through ssh */
+    (void)setvbuf(stdout, NULL, _IOLBF, 0); /* keeps stdout and stderr in order over ssh */
     if (read_text(path, text, &size_bytes, &error) != ERROR_OK ||
         bundle_parse(text, size_bytes, &tree, &work.bundle, &work.installation.config, &error) !=
             ERROR_OK) {
-        char name[SHOWN_NAME_SIZE] = ""; /* by a slip, the "name" may be the bundle's whole text */
+        /* The message shows only the first line of the path, because a person may have passed the
+         * bundle's whole text, with its key, in place of the file's name. */
+        char name[SHOWN_NAME_SIZE] = "";
         (void)TEXT_APPEND(name, "%s", path == NULL ? "standard input" : path);
         name[strcspn(name, "\n")] = '\0';
         (void)fprintf(stderr, "noctuad: %s %s\n", text_make_line(name), error.message);

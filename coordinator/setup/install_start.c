@@ -1,6 +1,6 @@
 /* The second half of `noctuad install`: runs `noctuad --check-config`, has systemd start the node,
- * and tells what became of it. A node of a new group isn't ready until all its peers are installed,
- * so the start must not wait for readiness. */
+ * and reports whether the start has worked. A node of a new group isn't ready until all its peers
+ * are installed, so the start must not wait for readiness. */
 #include "setup/install.h"
 
 #include <errno.h>
@@ -17,7 +17,8 @@
 
 #define UNIT "noctuad.service"
 #define LOOK_EVERY_MS 200
-/* A peer that runs already dials every 2 s at the latest, and `first_start` has two rounds. */
+/* How long to watch a node that waits for its peers. A running peer tries to connect at least every
+ * 2 s, and `first_start` needs two rounds of contact. */
 #define PEERS_WITHIN_MS 6000
 #define START_WITHIN_MS 120000
 #define OUTPUT_SIZE 2048
@@ -40,20 +41,21 @@ static pid_t spawn(const char *const *words, int out) {
     _exit(EXIT_NOT_RUN);
 }
 
-static bool succeeds(pid_t child) {
+static bool await_success(pid_t child) {
     int status = 0;
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 
 static bool run(const char *const *words) {
-    return succeeds(spawn(words, STDERR_FILENO));
+    return await_success(spawn(words, STDERR_FILENO));
 }
 
 /* --- the unit --- */
 
 enum unit_state { UNIT_UNKNOWN, UNIT_STARTS, UNIT_WAITS, UNIT_RUNS, UNIT_FAILED };
 
-/* With UNIT_WAITS, ret_peers names the peers that the node waits for. */
+/* Asks systemd for the state of the node's unit. If the result is UNIT_WAITS, ret_peers receives
+ * the names of the peers that the node waits for. */
 static enum unit_state read_unit(char ret_peers[OUTPUT_SIZE]) {
     static const char waits[] = "StatusText=" STATUS_WAITS_FOR;
     char text[OUTPUT_SIZE] = "";
@@ -69,7 +71,7 @@ static enum unit_state read_unit(char ret_peers[OUTPUT_SIZE]) {
         got = read(ends[0], text + size, sizeof text - 1 - size);
     }
     (void)close(ends[0]);
-    if (!succeeds(child)) {
+    if (!await_success(child)) {
         return UNIT_UNKNOWN;
     }
     if (strstr(text, "SubState=running\n") != NULL) {
@@ -87,7 +89,8 @@ static enum unit_state read_unit(char ret_peers[OUTPUT_SIZE]) {
     return UNIT_WAITS;
 }
 
-/* Returns when the node runs or has failed, or has waited for its peers for some time. */
+/* Polls the unit until the node runs or has failed, and returns the last state. Gives up when the
+ * node has waited for its peers for PEERS_WITHIN_MS, or is still starting after START_WITHIN_MS. */
 static enum unit_state await_unit(char ret_peers[OUTPUT_SIZE]) {
     uint64_t end_ms = clock_boottime_ms(&clock_system) + START_WITHIN_MS;
     bool has_waited = false;
@@ -112,7 +115,8 @@ static void tell_of_failure(const char *node, uint64_t since_ms) {
                    (unsigned)(since_ms % 1000));
     (void)run(WORDS("systemctl", "disable", "--now", "--quiet", UNIT));
     (void)run(WORDS("journalctl", "--sync"));
-    /* No --lines: together with --since, some versions show the first lines, not the last. */
+    /* Don't pass --lines: together with --since, some versions of journalctl then show the first
+     * lines instead of the last. */
     (void)run(WORDS("journalctl", "--unit", UNIT, since, "--output=cat", "--quiet", "--no-pager"));
     (void)fprintf(stderr,
                   "noctuad: %s failed to start, so its unit is disabled. Its log, above, has the "
@@ -124,7 +128,8 @@ static int start_unit(const struct installation *installation) {
     const char *node = installation->config.node;
     char peers[OUTPUT_SIZE] = "";
     uint64_t since_ms = clock_wall_ms(&clock_system);
-    /* A repeated command leaves a running node alone. Any other process may have older files. */
+    /* Leave the node alone if it is running and this command has written no file. In any other case
+     * restart the unit, because an existing process may have read older files. */
     bool stays = !installation->has_written && read_unit(peers) == UNIT_RUNS;
     bool is_started = run(WORDS("systemctl", "enable", "--quiet", UNIT)) &&
                       (stays || (run(WORDS("systemctl", "stop", UNIT)) &&
@@ -153,7 +158,7 @@ static int start_unit(const struct installation *installation) {
 int install_check_and_start(const struct installation *installation) {
     const char *path = installation->config_path;
     const char *node = installation->config.node;
-    if (!succeeds(
+    if (!await_success(
             spawn(WORDS("/proc/self/exe", "--config", path, "--check-config"), STDOUT_FILENO))) {
         (void)fprintf(stderr,
                       "noctuad: the check failed, so %s wasn't started. Remove the cause, and "
@@ -161,7 +166,7 @@ int install_check_and_start(const struct installation *installation) {
                       node);
         return EXIT_FAILURE;
     }
-    bool has_systemd = access("/run/systemd/system", F_OK) == 0; /* as sd_booted(3) asks */
+    bool has_systemd = access("/run/systemd/system", F_OK) == 0; /* the test of sd_booted(3) */
     if (has_systemd && text_equal(path, CONFIG_DEFAULT)) {
         return start_unit(installation);
     }

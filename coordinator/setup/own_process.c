@@ -1,5 +1,6 @@
 /* Finds out from /proc which ports this node has open, if it is running already. `--check-config`
- * (check.c) then tries all ports but these, so that it still notices a port of another program. */
+ * (check.c) skips those ports but tries to bind the others, so that it still notices a port that
+ * another program has taken. */
 #include "setup/check.h"
 
 #include <dirent.h>
@@ -15,7 +16,8 @@
 #define PROC_PATH_SIZE 300
 #define TCP_LISTEN_STATE "0A"
 
-/* Whether the process has a file open that has this inode, and this type or device. */
+/* Whether the process has the wanted file or socket open. A file is identified by its inode and
+ * device, and a socket by its inode alone. */
 static bool has_open(const char *pid, const struct stat *wanted) {
     char path[PROC_PATH_SIZE];
     (void)snprintf(path, sizeof path, "/proc/%s/fd", pid);
@@ -35,8 +37,9 @@ static bool has_open(const char *pid, const struct stat *wanted) {
     return has;
 }
 
-/* Whether a line of /proc/net/tcp describes a socket of the process that listens on the port. */
-static bool is_listener(char *line, const char *pid, uint16_t port) {
+/* Returns whether a line of /proc/net/tcp describes a socket of the process that listens on the
+ * port. Splits `line` in place. */
+static bool match_listener(char *line, const char *pid, uint16_t port) {
     enum { LOCAL = 1, STATE = 3, INODE = 9, COLUMN_COUNT };
     const char *columns[COLUMN_COUNT];
     char *rest = NULL;
@@ -62,7 +65,7 @@ static bool listens_on(const char *pid, uint16_t port) {
             continue;
         }
         while (!listens && fgets(line, sizeof line, table) != NULL) {
-            listens = is_listener(line, pid, port);
+            listens = match_listener(line, pid, port);
         }
         (void)fclose(table);
     }
@@ -81,8 +84,9 @@ static bool is_daemon(const char *pid) {
     return is;
 }
 
-/* A running node has its lock file open. A node that waits for its peers at the first start has no
- * lock yet, and of its ports only that for the peers. */
+/* Whether the process is the node with this configuration. A running node has its lock file open. A
+ * node that still waits for its peers at the first start has no lock yet; it is recognized because
+ * it listens on the peer port but not on the API port. */
 static bool is_this_node(const char *pid, const struct node_config *config, bool is_locked) {
     char path[CONFIG_PATH_SIZE + sizeof "/lock"];
     struct stat lock;
@@ -114,7 +118,8 @@ void node_spare_own_ports(struct node_config *config, bool is_locked) {
                     replica_stage_of(config->data) != REPLICA_STAGE_OTHER;
     bool is_found = (is_locked || may_wait) && find_node(config, is_locked, pid);
     for (size_t i = 0; i < ARRAY_LENGTH(ports); i++) {
-        /* A node that runs where /proc doesn't show it may have any of the ports. */
+        /* If the directory is locked but /proc doesn't show the node, as when it runs in another
+         * container, assume that the node has all of its ports open. */
         if (is_found ? listens_on(pid, *ports[i]) : is_locked) {
             *ports[i] = 0;
         }

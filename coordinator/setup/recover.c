@@ -1,8 +1,10 @@
-/* `noctuad recover` and `noctuad restore FILE` make this node a new group. They differ only in
- * their source, which is the node's own log or a backup. Both show the source, look for nodes that
- * still run, ask the person, and only then change the data directory (replica/recovery.h). */
+/* `noctuad recover` and `noctuad restore FILE` turn this node into a new group of one node. They
+ * differ only in the source of the state, which is the node's own log or a backup. Both show the
+ * source, look for nodes that still run, ask the person, and only then change the data directory
+ * (replica/recovery.h). */
 #include "setup/recover.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -29,7 +31,7 @@ struct work {
     struct noctuad *node;
     const struct recover_request *request;
     struct replica_options options;
-    struct held_log held; /* its state is NULL while the directory is empty */
+    struct held_log held; /* held.state is NULL while the data directory is empty */
     struct recover_source source;
     struct error error;
     const char *advice; /* follows the error's message, or is NULL */
@@ -97,8 +99,9 @@ static enum error_code read_log(struct work *work) {
     return code;
 }
 
-/* A backup may replace a log that has nothing to lose. That is a log without a spec, which the
- * nodes make by themselves on empty volumes, or a restored backup that has never run. */
+/* Checks that restoring the backup destroys nothing of value. The directory's log may be replaced
+ * if it has no spec, like the log that nodes create by themselves on empty volumes. It may also be
+ * replaced if it holds only a restored backup on which no node has run. */
 static enum error_code check_is_replaceable(struct work *work) {
     const struct state *held = work->held.state;
     if (held == NULL || held->spec_index == 0 ||
@@ -123,7 +126,9 @@ static enum error_code take_own_log(struct work *work) {
     return ERROR_OK;
 }
 
-/* Root reads the backup and the node's key, which the data's owner may not be able to read yet. */
+/* Loads the state to recover from, which is the backup or the node's own log. Reads the backup and
+ * the node's key first, and only then switches from root to the owner of the data directory, who
+ * may not be able to read those files yet. */
 static enum error_code find_source(struct work *work) {
     struct noctuad *node = work->node;
     const char *directory = node->config.data;
@@ -136,7 +141,7 @@ static enum error_code find_source(struct work *work) {
         return error_set(&work->error, ERROR_IO, "can't use %s as its owner: %s", directory,
                          strerror(errno));
     }
-    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* a change of the user would clear this */
+    (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* set only now, because a change of user clears it */
     node_replica_options(node, &work->options);
     if (replica_stage_of(directory) != REPLICA_STAGE_EMPTY && read_log(work) != ERROR_OK) {
         return work->error.code;
@@ -177,12 +182,14 @@ static enum error_code ask_person(struct work *work) {
                : error_set(&work->error, ERROR_CANCELLED, "the answer wasn't yes");
 }
 
-/* An empty directory first becomes that of a joining node, whose log is empty. */
+/* Replaces the node's log with that of the new group. An empty data directory is first initialized
+ * as for a joining node, which gives it an empty log to replace. */
 static enum error_code make_group(struct work *work) {
     const struct recover_source *source = &work->source;
     const struct command_recover recover = {.copy_wall_ms = source->wall_ms,
                                             .from_backup = source->backup != NULL};
     char old_log[PATH_MAX];
+    assert(source->state != NULL);
     if (work->held.state == NULL &&
         (node_make_directory(work->node, false, &work->error) != ERROR_OK ||
          read_log(work) != ERROR_OK)) {
@@ -199,7 +206,9 @@ static enum error_code make_group(struct work *work) {
     return ERROR_OK;
 }
 
-/* Does all but the last step. Sets *ret_is_due if the new group is to be made. */
+/* Does everything that precedes the change of the data directory: loads and prints the source,
+ * checks that no other node runs, and asks the person. Sets *ret_is_due to true if the caller is to
+ * make the new group. */
 static enum error_code prepare(struct work *work, bool *ret_is_due) {
     const struct recover_request *request = work->request;
     if (find_source(work) != ERROR_OK) {
@@ -210,7 +219,8 @@ static enum error_code prepare(struct work *work, bool *ret_is_due) {
         return ERROR_OK;
     }
     if (request->backup == NULL && work->held.votes_alone) {
-        /* This is also how a repeated command ends, if the first one was interrupted late. */
+        /* A repeated command also ends here if the first attempt was interrupted after it had
+         * replaced the log. */
         (void)printf("Node %s is its group's only voter, so it needs no recovery, only a start.\n",
                      work->options.node);
         return ERROR_OK;
@@ -247,10 +257,11 @@ static int recover_as_owner(struct noctuad *node, const struct recover_request *
     return code == ERROR_OK ? EXIT_SUCCESS : EXIT_FAILURE;
 }
 
-/* A child does the work as the data's owner, because starting the unit needs root again. */
+/* The recovery runs in a child process, which switches to the owner of the data directory. The
+ * parent keeps its privileges, because it must be root to start the systemd unit afterwards. */
 int node_recover(struct noctuad *node, const struct recover_request *request) {
     int status = 0;
-    (void)setvbuf(stdout, NULL, _IOLBF, 0); /* keeps the order of lines through ssh */
+    (void)setvbuf(stdout, NULL, _IOLBF, 0); /* keeps stdout and stderr in order over ssh */
     (void)signal(SIGCHLD, SIG_DFL);
     pid_t child = fork();
     if (child == 0) {

@@ -1,4 +1,5 @@
-/* Tells a person what a recovery has found, and what it rests on (recover.h). */
+/* Prints the state that a recovery has found, and the conditions that the person must confirm
+ * (setup/recover.h). */
 #include "setup/recover.h"
 
 #include <inttypes.h>
@@ -90,7 +91,8 @@ void recover_print_source(const struct noctuad *node, const struct recover_sourc
     }
 }
 
-/* The state may be older than the configuration, or the configuration older than the state. */
+/* Lists the names of the group's other nodes. Takes them from both the state and the configuration,
+ * because either may be out of date. */
 static void list_other_nodes(const struct node_config *config, const struct state *state,
                              char names[NAMES_SIZE]) {
     for (uint32_t n = 0; n < state->node_count; n++) {

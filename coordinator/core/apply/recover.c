@@ -1,8 +1,10 @@
-/* Applies the entry RECOVER (core/recovery.h).
+/* Applies the log entry RECOVER, which turns a copy of a lost group's state into the state of a new
+ * group (core/recovery.h).
  *
- * The lost group may have gone on after the copy was taken. So the new group keeps what people have
- * said and what has happened, such as the spec, vetoes and history. It continues no work, and
- * trusts nothing that the copy says about the present. */
+ * The lost group may have kept running after the copy was taken. So the new group keeps people's
+ * instructions and the record of the past, such as the spec, vetoes and history. But it ends all
+ * open work, and forgets what the copy says about the present, such as each service's active
+ * region. */
 #include "core/recovery.h"
 
 #include <string.h>
@@ -18,6 +20,7 @@ static bool is_under_way(const struct execution *execution) {
     return execution->begun_index != 0 && execution_is_moving(execution);
 }
 
+/* Saves in `before` where the copy says that the service was, for the adoption that follows. */
 static void remember_service(const struct state *state, struct service *s) {
     const struct execution *execution = &s->execution;
     bool moves = execution_kind_moves(execution->kind);
@@ -32,7 +35,8 @@ static void remember_service(const struct state *state, struct service *s) {
     (void)TEXT_COPY(s->before.other, region_name(state, other));
 }
 
-/* A step that has sent a request with a fence becomes a debt, whatever the kind of operation. */
+/* Ends the service's open operation. An unfinished step that has sent a request with a fence
+ * becomes a debt, whatever the kind of operation, because that request may still take effect. */
 static void end_execution(struct apply *a, uint32_t service) {
     struct service *s = &a->state->services[service];
     struct execution *execution = &s->execution;
@@ -58,8 +62,8 @@ static void end_execution(struct apply *a, uint32_t service) {
     execution_give_way(a, service, ENDING_NONE);
 }
 
-/* The lost group may have begun any run that is due, so none is due any more. A schedule without a
- * last slot only notes the current one (schedule_counts). */
+/* Forgets which runs are due, because the lost group may already have begun them. With `slot_ms` at
+ * 0, a schedule only records its current slot, and begins no run for it (see schedule_counts). */
 static void forget_due_runs(struct service *s) {
     for (uint32_t i = 0; i < RUNBOOK_MAX; i++) {
         s->records[i].slot_ms = 0;
@@ -143,7 +147,8 @@ enum core_error apply_recover(struct apply *a) {
         !text_is_name(c->node.name, NAME_SIZE - 1)) {
         return CORE_MALFORMED;
     }
-    /* The services come first, because their debts name the old incarnation. */
+    /* Recover the services before the incarnation changes, because the debts that this creates must
+     * name the old incarnation. */
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         recover_service(a, s);
     }

@@ -1,24 +1,34 @@
-/* The rule for moves (core/rule.h). The numbers are those of the clauses of "Where a service
- * should be" in docs/internals/protocol.md. Start reading at judge_move, near the end. Above it,
- * each section builds on the earlier ones.
+/* The rule for moves (core/rule.h), which decides where a service should be and how far its move
+ * may go. Numbers such as "6." in the comments name the clauses of "Where a service should be" in
+ * docs/internals/protocol.md. Start reading at judge_move, near the end. Each section above that
+ * function builds on the earlier sections.
  *
- * tests/sim scores this rule by what users get, and has a mutant for each clause. */
+ * The *users' region* is the region to which Noctua last sent the users. A service's *parts* are
+ * its lease, its database primary, and the store that the runbook `before_switch` makes writable. A
+ * cut-over is *fruitless* if it ends without moving the users.
+ *
+ * The simulator (tests/sim) scores this rule by the service that users get. For each clause, it has
+ * a mutant (a deliberate bug) that the tests must detect. */
 #include "core/rule.h"
 
+#include <assert.h>
 #include <string.h>
 
 #include "core/clocks.h"
 #include "core/errors.h"
 
-#define REMEMBER_MS UINT64_C(3600000) /* a failed step, and copies that didn't come */
-#define CHANCE_MS UINT64_C(30000)     /* after this time, a lost region isn't dead by chance */
-#define LONG_WAIT 4                   /* times `confirm` */
+/* How long a failed step, or copies that didn't start in time, count against a region. */
+#define REMEMBER_MS UINT64_C(3600000)
+/* A region with errors may look dead by chance, but not for longer than this time. */
+#define CHANCE_MS UINT64_C(30000)
+#define LONG_WAIT 4 /* a long wait lasts this many times `confirm` */
 
-/* The facts, and the ruling that is being made from them. */
+/* The context of one run of the rule: the facts that it reads, and the ruling that it fills in. */
 struct judging {
     const struct situation *is;
     const struct move_facts *move;
     struct ruling *ruling;
+    /* Whether the users' region is lost (see find_lost). */
     bool is_lost;
 };
 
@@ -26,35 +36,42 @@ static bool is_destination(const struct judging *j, uint32_t r) {
     return j->move->mover != MOVER_NONE && j->move->to == r;
 }
 
+/* Whether there is a move, and it leads away from the users' region. An undo doesn't. */
 static bool is_leaving(const struct judging *j) {
     return j->move->mover != MOVER_NONE && j->move->to != j->is->users;
 }
 
-/* Returns the deadline, but at most `most_ms` from now. A later deadline is undated, or was set
- * before the clocks went back. */
+/* Returns `deadline_ms`, limited to `most_ms` from now. The limit gives a real time to a deadline
+ * that is still RULING_UNDATED, and corrects a deadline that was set before the clocks went back. A
+ * deadline that exceeds the limit by no more than the clocks may differ is left unchanged. */
 static uint64_t at_most(const struct judging *j, uint64_t deadline_ms, uint64_t most_ms) {
     uint64_t latest_ms = j->is->now_ms + most_ms;
     return deadline_ms > latest_ms + CLOCK_SPREAD_MAX_MS ? latest_ms : deadline_ms;
 }
 
-/* --- 6. Noctua's own effects are no evidence --- */
+/* --- 6. An outage that Noctua's own steps may have caused is excused: it is no evidence --- */
 
 static bool is_voted_down(const struct judging *j, uint32_t r) {
     return !standing_is_alive(j->is->regions[r].standing);
 }
 
+/* Whether `r` is the users' region, and a move has taken its lease, its primary or its store. */
 static bool is_deprived(const struct judging *j, uint32_t r) {
     return r == j->is->users && j->is->is_deprived;
 }
 
-/* Whether a runbook is at work that may restart the region's application. */
+/* Whether a runbook that may restart the region's application is running. That is either
+ * `before_switch` for the move's destination, or an `after` runbook while the users' region hasn't
+ * yet answered its new users. */
 static bool is_restarted(const struct judging *j, uint32_t r) {
     bool is_on_trial = r == j->is->users && j->is->last->trial_ms != 0;
     return (is_destination(j, r) && j->move->is_runbook_active) ||
            (is_on_trial && j->is->runs_after_move);
 }
 
-/* Whether Noctua's own steps may stop the region now, or keep it stopped. */
+/* Whether Noctua's own steps may stop the application in the region now, or keep it stopped. An
+ * application may stop because a runbook restarts it, or because it has lost its lease or
+ * database. */
 static bool may_be_stopped(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     uint64_t excused_ms = is->last->regions[r].excused_ms;
@@ -62,25 +79,33 @@ static bool may_be_stopped(const struct judging *j, uint32_t r) {
     if (is_deprived(j, r) && is_leaving(j) && is_cutting_over && !is_voted_down(j, r)) {
         return true;
     }
-    /* A destination has an excuse only if it was settled when the runbook began. */
+    /* A runbook excuses only an outage that begins while the region is settled (up for at least
+     * `confirm`). A destination that was already down when the runbook began gets no excuse. */
     if (standing_is_settled(is->regions[r].standing)) {
         return is_restarted(j, r) || (is_deprived(j, r) && excused_ms != 0);
     }
-    /* The runbook of an undo may have to start what an earlier run has stopped. */
+    /* During an undo, the runbook may have to start an application that the earlier move's runbook
+     * has stopped. So an excuse that hasn't expired lasts for as long as the undo's runbook
+     * runs. */
     return is_deprived(j, r) && is_restarted(j, r) && excused_ms > is->now_ms;
 }
 
-/* Returns until when an outage of the region doesn't count, or 0. */
+/* Returns the time until which an outage of the region is blamed on Noctua's own steps, and so
+ * doesn't count against the region. Returns RULING_UNDATED if that time has no limit yet, and 0 if
+ * the region has no excuse. */
 static uint64_t find_excuse_ms(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
-    /* No step of Noctua's explains silent nodes, or dead members of the replica set. */
+    /* Noctua's steps can't silence a region's nodes or kill the members of its replica set, so
+     * these failures are never excused. */
     if (is->regions[r].is_silent || (r == is->users && is->cannot_return)) {
         return 0;
     }
     if (may_be_stopped(j, r)) {
         return RULING_UNDATED;
     }
-    /* An outage that was excused gets a deadline, unless the region is being left. */
+    /* An earlier excuse now gets a deadline: a long wait if the runbook still runs or the region
+     * still lacks a part, and otherwise `confirm`. There is no deadline while the move that has
+     * taken the region's parts still leads away from it. */
     uint64_t until_ms = is->last->regions[r].excused_ms;
     if (!is_deprived(j, r) || !is_leaving(j)) {
         bool is_disturbed = is_restarted(j, r) || is_deprived(j, r);
@@ -89,8 +114,9 @@ static uint64_t find_excuse_ms(const struct judging *j, uint32_t r) {
     return until_ms > is->now_ms && !standing_is_settled(is->regions[r].standing) ? until_ms : 0;
 }
 
-/* Whether the region has been up for `confirm`, apart from outages that Noctua has caused. Missing
- * votes leave a move's destination as it was, but qualify no other region. */
+/* Whether the region has been up for `confirm`, not counting outages that Noctua has caused. If
+ * current votes are missing, the move's destination and the users' region are judged by their last
+ * standing. Any other region must also be voted alive now. */
 static bool is_steady(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &j->is->regions[r];
     return ruling_excuses(j->ruling, r) ||
@@ -98,37 +124,49 @@ static bool is_steady(const struct judging *j, uint32_t r) {
             (region->is_voted_alive || is_destination(j, r) || r == j->is->users));
 }
 
+/* Returns whether the users' region is lost: it is dead and Noctua's own steps don't explain that,
+ * or its primary has left and can't be promoted there again. A region that was lost stays lost for
+ * as long as it is voted down. */
 static bool find_lost(const struct judging *j) {
     const struct situation *is = j->is;
     bool was_lost = is->last->is_lost && is->last->users == is->users;
     bool is_dead = is->regions[is->users].standing == STANDING_DEAD ||
                    (is_voted_down(j, is->users) && (is->is_confirmed_dead || was_lost));
-    /* 6. The check that failed may be one that `switch` has ended, so a recovery may be false. It
-     * counts only if the users can't follow. */
+    /* 6. The step `switch` ends the old region's checks that have `standby: skip`. If the failing
+     * check was among them, the region only seems to have recovered. So the region stays lost,
+     * unless the destination is down or users can't be sent there. */
     bool may_be_dead = was_lost && is->has_lost_checks && !is_voted_down(j, j->move->to) &&
                        is->regions[j->move->to].can_get_users;
     return (is_dead && !ruling_excuses(j->ruling, is->users)) || may_be_dead || is->cannot_return;
 }
 
-/* --- what the rule remembers --- */
+/* --- notes that the rule carries from one ruling to the next --- */
 
+/* Updates the notes about the copies that a move has asked for in the region: when they are overdue
+ * (`due_ms`), and whether the region has answered or has been dead since the request. */
 static void note_copies(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     const struct region_facts *region = &is->regions[r];
     struct region_notes *notes = &j->ruling->regions[r];
-    /* A region that was dead may never have got the request, so it gets another when it is back. */
+    /* If the region or its platform was dead, the request to scale up may never have arrived. So
+     * the deadline for the copies is cleared when the region is back, and a later move may try
+     * again. */
     bool is_dead =
         region->is_silent || region->is_platform_down || (!region->is_cold && is_voted_down(j, r));
     bool is_back = notes->was_dead && !is_dead;
     if (is_leaving(j) && is_destination(j, r) && is->ready_within_ms != 0) {
         bool is_new_move = is->last->epoch != j->move->epoch;
+        /* A new move starts a new deadline only if it was ordered, or if the region answered after
+         * the last request. So repeated automatic moves can't keep extending the deadline. */
         if (notes->due_ms == 0 ||
             (is_new_move && (j->move->mover != MOVER_NOCTUA || notes->has_answered))) {
             notes->due_ms = is->now_ms + is->ready_within_ms;
             notes->has_answered = false;
         }
         notes->due_ms = at_most(j, notes->due_ms, is->ready_within_ms);
-        /* Users without service shouldn't wait for copies that a platform has refused. */
+        /* If the step `capacity` has already ended with too few copies, make the copies overdue
+         * now. Users whose region is lost shouldn't wait for copies that the platform has
+         * refused. */
         if (j->is_lost && j->move->gets_too_few && notes->due_ms > is->now_ms) {
             notes->due_ms = is->now_ms;
         }
@@ -138,12 +176,15 @@ static void note_copies(const struct judging *j, uint32_t r) {
         notes->due_ms = 0;
     }
     notes->has_answered = notes->due_ms != 0 && (notes->has_answered || region->is_voted_alive);
-    /* The move may have ended before a reading shows that the platform is down. */
+    /* The move may have ended before a reading shows that the platform is down. So a platform that
+     * is found down up to `confirm` after the deadline may also have missed the request. */
     bool missed_request = (is_dead && is_destination(j, r)) ||
                           (region->is_platform_down && is->now_ms < notes->due_ms + is->confirm_ms);
     notes->was_dead = notes->due_ms != 0 && (notes->was_dead || missed_request);
 }
 
+/* Remembers for an hour that a cut-over to the region was stopped by a failed step. The failure is
+ * forgotten earlier if a person orders a new move to that region. */
 static void note_failure(const struct judging *j, uint32_t r) {
     struct region_notes *notes = &j->ruling->regions[r];
     bool is_ordered_again =
@@ -155,8 +196,9 @@ static void note_failure(const struct judging *j, uint32_t r) {
     }
 }
 
-/* A region with errors may be voted down for `confirm` by chance, while it still serves users.
- * Chance doesn't silence the region's nodes. */
+/* Returns the time from which the death of the users' region is certain, or 0 if there is no doubt.
+ * A region that fails many probes may be voted down for `confirm` by chance, while it still serves
+ * users. If the region's nodes are silent too, chance is no explanation. */
 static uint64_t find_certain_ms(const struct judging *j) {
     const struct situation *is = j->is;
     if (!j->is_lost || !is->had_errors || is->regions[is->users].is_silent) {
@@ -168,8 +210,10 @@ static uint64_t find_certain_ms(const struct judging *j) {
 
 /* --- 7. Two bounds prevent loops (state_apply has the bounds themselves) --- */
 
-/* The move out of a region that hasn't answered since the users arrived is exempt from
- * `cooldown` and `max_moves`. Votes from just after the arrival may rest on earlier probes. */
+/* Returns the new value of `trial_ms`, which is nonzero from the users' arrival in a region until
+ * that region has answered them. A move out of such a region is exempt from `cooldown` and
+ * `max_moves`. Votes from just after the arrival may be based on earlier probes, so the region has
+ * answered only if it is voted alive `notice_ms` or more after the arrival. */
 static uint64_t find_trial_ms(const struct judging *j) {
     const struct situation *is = j->is;
     bool have_moved = is->last->epoch != 0 && is->last->users != is->users;
@@ -183,8 +227,10 @@ static uint64_t find_trial_ms(const struct judging *j) {
     return is->now_ms >= until_ms && is->regions[is->users].is_voted_alive ? 0 : until_ms;
 }
 
-/* After two fruitless cut-overs, a region is left only if it stays dead. It was down for `confirm`
- * before it counted as lost. The wait is twice as long once the region has come back after all. */
+/* After two fruitless cut-overs, another may begin only if the users' region stays dead for four
+ * times `confirm`. This function sets `retry_ms` to the end of that wait. The region was already
+ * down for `confirm` when it became lost, so three times `confirm` remain. That remainder is
+ * doubled if the region has once recovered after such a wait had run out. */
 static void note_backoff(const struct judging *j) {
     const struct situation *is = j->is;
     const struct ruling *last = is->last;
@@ -200,8 +246,9 @@ static void note_backoff(const struct judging *j) {
     j->ruling->retry_ms = j->is_lost ? retry_ms : 0;
 }
 
-/* After two fruitless cut-overs, a region that has returned must stay up for longer than `confirm`.
- * Otherwise a region that keeps dying just after that time would be tried again and again. */
+/* After two fruitless cut-overs, a region that was down must be up for `confirm` plus `notice_ms`
+ * before it becomes a new destination. Otherwise a region that keeps dying just after `confirm`
+ * would be tried again and again. This function sets `doubted_ms` to the end of that wait. */
 static void note_doubt(const struct judging *j, uint32_t r) {
     struct region_notes *notes = &j->ruling->regions[r];
     uint64_t until_ms = j->is->was_fruitless && j->is->regions[r].standing == STANDING_RETURNED
@@ -216,7 +263,9 @@ static bool has_copies(const struct judging *j, uint32_t r) {
     return j->is->regions[r].has_copies || (is_destination(j, r) && j->move->has_all_copies);
 }
 
-/* A switchover's step `capacity` stops the move by itself if its copies are overdue. */
+/* Whether the time for the region's copies to start (`ready_within`) has run out. Returns false
+ * while the step `capacity` of a person's or a schedule's move still waits for those copies,
+ * because that step has its own timeout, which stops a switchover. */
 static bool is_overdue(const struct judging *j, uint32_t r) {
     uint64_t due_ms = j->ruling->regions[r].due_ms;
     bool stops_itself =
@@ -228,33 +277,44 @@ static bool lacks_copies(const struct judging *j, uint32_t r) {
     return is_overdue(j, r) && !has_copies(j, r);
 }
 
+/* Whether a step of a cut-over to the region has failed, in the open move or within the hour. */
 static bool has_failed(const struct judging *j, uint32_t r) {
     return j->ruling->regions[r].failed_ms != 0 || (is_destination(j, r) && j->move->has_failed);
 }
 
+/* Whether the region is a cold standby that still has time to start, or wasn't asked to yet. */
 static bool is_starting(const struct judging *j, uint32_t r) {
     return j->is->regions[r].is_cold && !is_overdue(j, r);
 }
 
-/* Some checks of a cold standby pass only when it is active, so users without service may try it.
- * But they must not be sent from one such region to the next. A standby that has answered an
- * earlier move may have been scaled down since. */
+/* Whether users whose region is lost may be sent to this cold standby, although it hasn't passed
+ * its checks within `ready_within`. That is worth trying, because some checks pass only in the
+ * active region. There are two exceptions:
+ *
+ * If the users' present region has never answered them either (`trial_ms`), they must not be sent
+ * on from one untested region to the next.
+ *
+ * If the open move's destination has answered and is down now, it has died. That doesn't follow for
+ * a standby that answered an earlier move, because it may have been scaled down since. */
 static bool is_last_resort(const struct judging *j, uint32_t r) {
     bool has_died = j->ruling->regions[r].has_answered && is_destination(j, r);
     return j->is_lost && j->is->regions[r].is_cold && is_overdue(j, r) && is_voted_down(j, r) &&
            !has_died && j->ruling->trial_ms == 0;
 }
 
-/* Returns a number that is lower for a better candidate. */
+/* Returns the candidate's rank; a lower number is better. Each flaw in the list is one bit of the
+ * rank, so a flaw outweighs all the flaws that are listed after it. */
 static uint32_t rank_of(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &j->is->regions[r];
     const bool flaws[] = {
         r != j->is->approved,
-        /* Don't leave a usable destination to wait for a person. */
+        /* If a change of destination needs a person's permission, prefer the present destination to
+         * waiting for that person. */
         j->move->needs_permission && !is_destination(j, r),
         !region->can_get_users,
         is_last_resort(j, r) || (region->is_cold && region->is_silent),
-        /* Not the open move's own failure: a runbook often fails because the old region is dead. */
+        /* A failed step doesn't lower the rank of the open move's destination, because a runbook
+         * often fails only because the old region is dead. */
         j->ruling->regions[r].failed_ms != 0 && !is_destination(j, r),
         lacks_copies(j, r),
         region->standing == STANDING_SICK,
@@ -268,6 +328,7 @@ static uint32_t rank_of(const struct judging *j, uint32_t r) {
     return rank;
 }
 
+/* Returns the reason to give for a region for which is_steady is false. */
 static enum reason why_unsteady(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &j->is->regions[r];
     if (!is_voted_down(j, r)) {
@@ -279,13 +340,15 @@ static enum reason why_unsteady(const struct judging *j, uint32_t r) {
     return is_overdue(j, r) ? REASON_NOT_STARTED : REASON_STARTING;
 }
 
-/* --- 3. The users' region sets the bar --- */
+/* --- 3. What a destination must offer depends on whether the users' region is lost --- */
 
 static bool is_clearly_better(const struct situation *is, uint32_t r) {
     return is->regions[r].errors_percent * ERRORS_BETTER_FACTOR <=
            is->regions[is->users].errors_percent;
 }
 
+/* Whether failed probes rule the region out. A region must be clearly better than the users' region
+ * if it is sick itself, or if it would be a new destination for the users of a sick region. */
 static bool has_too_many_errors(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     bool must_compare = is->regions[r].standing == STANDING_SICK ||
@@ -293,7 +356,7 @@ static bool has_too_many_errors(const struct judging *j, uint32_t r) {
     return must_compare && !is_clearly_better(is, r);
 }
 
-/* Returns all that speaks against the region, as bits of reasons. */
+/* Returns every reason why the region can't be the destination, as a mask of REASON_BIT values. */
 static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     const struct region_facts *region = &is->regions[r];
@@ -311,7 +374,9 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
         {REASON_RETURNED, is_new_try && j->ruling->regions[r].doubted_ms != 0},
         {REASON_FRUITLESS, is_new_try && j->move->mover != MOVER_NONE && is->is_bounded},
         {REASON_NO_DNS, !region->can_get_users && is_new_try && is->was_fruitless},
-        /* Users who are served lose nothing to a region that can't serve them better. */
+        /* The remaining rows apply while the users' region still answers: don't disturb its users
+         * for a region that can't serve them better. A failed step also keeps a region from
+         * replacing an undo. */
         {REASON_NO_DNS, !j->is_lost && !region->can_get_users && is->has_parts},
         {REASON_FEW_COPIES, !j->is_lost && lacks_copies(j, r)},
         {REASON_ERRORS, !j->is_lost && has_too_many_errors(j, r)},
@@ -325,12 +390,15 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     return lacks;
 }
 
+/* Returns the first reason, in the order of reasons.def, that rules the region out, or REASON_NONE.
+ * For the destination of a switchover, reasons that the person has waived are ignored. */
 static enum reason lack_of(const struct judging *j, uint32_t r) {
     uint32_t lacks = find_lacks(j, r) & ~(is_destination(j, r) ? j->ruling->waived : 0);
     return lacks == 0 ? REASON_NONE : (enum reason)__builtin_ctz(lacks);
 }
 
-/* Returns the best candidate, or NONE_INDEX. */
+/* Returns the best region to move to, or NONE_INDEX if no region qualifies. Fills `lacks` with the
+ * reason why each region that was considered is ruled out. The spec's order breaks ties. */
 static uint32_t choose(const struct judging *j, enum reason lacks[REGION_MAX]) {
     uint32_t best = NONE_INDEX;
     memset(lacks, 0, REGION_MAX * sizeof lacks[0]);
@@ -352,7 +420,9 @@ static void allow(const struct judging *j, enum allowance allowance, enum reason
     j->ruling->reason = reason;
 }
 
-/* The records follow only when the runbook has ended, and the rule has seen how. */
+/* Allows all remaining steps, unless the runbook `before_switch` has yet to end. In that case
+ * `switch` and the DNS changes wait for a later ruling, which knows whether the runbook has
+ * failed. */
 static void allow_rest(const struct judging *j) {
     if (j->move->awaits_runbook) {
         allow(j, ALLOW_CUT_OVER, REASON_RUNBOOK);
@@ -361,13 +431,16 @@ static void allow_rest(const struct judging *j) {
     }
 }
 
-/* The users' region answers, so nothing is taken from it until the destination is ready. */
+/* Decides how far the move may go while the users' region still answers. That region keeps its
+ * lease and its database until the destination is ready. */
 static void allow_from_answering(const struct judging *j) {
     uint32_t to = j->move->to;
+    assert(is_leaving(j) && !j->is_lost);
     bool needs_dns = j->is->has_parts && (j->ruling->waived & REASON_BIT(REASON_NO_DNS)) == 0;
     bool is_unread = j->is->is_set_unread || (needs_dns && j->is->is_dns_unread) ||
                      !j->is->regions[to].is_voted_alive;
-    /* A cold standby has had too few probes for its standing to show errors. */
+    /* A cold standby that has just started has had too few probes for its standing to show errors.
+     * So an automatic move away from errors waits until the standby's probes are clearly better. */
     bool may_be_sick = j->move->mover == MOVER_NOCTUA && is_starting(j, to) && j->is->had_errors &&
                        !is_clearly_better(j->is, to);
     if (!is_steady(j, to) && (j->ruling->waived & REASON_BIT(why_unsteady(j, to))) == 0) {
@@ -385,8 +458,10 @@ static void allow_from_answering(const struct judging *j) {
     }
 }
 
-/* The users' region is lost, so a promotion begins at once. A lease alone stays until the switch,
- * in case that region recovers. So do all parts of a region that may look dead only by chance. */
+/* Decides how far the move may go when the users' region is lost. If the service has a database to
+ * promote, the cut-over begins at once, without waiting for the destination. If the service has
+ * only a lease, the users' region keeps it until the destination is ready for the switch, in case
+ * that region recovers. A region that may only look dead by chance likewise keeps all its parts. */
 static void allow_from_lost(const struct judging *j) {
     uint32_t to = j->move->to;
     bool may_be_alive =
@@ -406,8 +481,10 @@ static void allow_from_lost(const struct judging *j) {
 
 /* --- people's moves --- */
 
-/* A person may know of a danger that no check sees, so such a move waits only for a destination
- * that is down. The steps before `switch` may be what brings that destination up. */
+/* Decides how far a move may go that Noctua never replaces, such as a person's failover. The person
+ * may know of a danger that no check sees, so the move waits only for its copies, and for a
+ * destination that is down. Even then the steps before `switch` may run if the users' region is
+ * dead or a cold standby is still starting, because those steps may bring the destination up. */
 static void allow_persons_move(const struct judging *j) {
     uint32_t to = j->move->to;
     bool is_cold = j->is->regions[to].is_cold;
@@ -424,7 +501,9 @@ static void allow_persons_move(const struct judging *j) {
     }
 }
 
-/* A switchover waives what the person skipped, and what its preview has shown. */
+/* Returns the reasons that must not hold up a person's switchover, as a mask of REASON_BIT values.
+ * They stand for the gates that the person has skipped, and for the warnings that the preview has
+ * shown. The mask is computed for the first ruling about the move, and kept afterwards. */
 static uint32_t find_waived(const struct judging *j) {
     const uint32_t shown = REASON_BIT(REASON_RETURNED) | REASON_BIT(REASON_ERRORS);
     const struct move_facts *move = j->move;
@@ -444,19 +523,24 @@ static uint32_t find_waived(const struct judging *j) {
 
 /* --- 1. Leaving needs a reason --- */
 
-/* A person who pauses a failover doubts the failure, so no region may stay without the lease. */
+/* Whether a person has paused an automatic failover that has taken only the lease from the users'
+ * region. That person doubts the failure, so the failover is given up. Otherwise no region would
+ * hold the lease for as long as the pause lasts. */
 static bool is_paused_without_lease(const struct judging *j) {
     return j->move->is_paused && j->move->mover == MOVER_NOCTUA && is_leaving(j) &&
            j->is->is_deprived && !j->move->has_promoted && !j->move->has_switched;
 }
 
+/* Whether there is still a reason to leave the users' region. An ordered switchover is a reason in
+ * itself. A failure stays a reason until that region is well, and no cut-over has touched it. */
 static bool has_reason(const struct judging *j) {
     const struct situation *is = j->is;
     if (j->move->has_lapsed || is_paused_without_lease(j)) {
         return false;
     }
     if (!is_leaving(j)) {
-        /* A return to a region that answers is never interrupted. */
+        /* The move leads to the users' region, as an undo does. Such a move is interrupted only if
+         * that region is lost, and only before the switch. */
         return j->is_lost && !j->move->has_switched;
     }
     bool is_whole = !is->is_deprived && !j->move->has_cut_over;
@@ -466,6 +550,8 @@ static bool has_reason(const struct judging *j) {
 
 /* --- 5. A different answer replaces the open move --- */
 
+/* Returns how long the rule's answer must differ from the open move's destination before the move
+ * is replaced. The wait keeps a brief disturbance from turning a move around. */
 static uint64_t find_patience_ms(const struct judging *j) {
     const struct situation *is = j->is;
     if (j->move->asks && !is_voted_down(j, is->users)) {
@@ -480,7 +566,9 @@ static uint64_t find_patience_ms(const struct judging *j) {
     if (is_certain || lacks_only_lease) {
         return 0;
     }
-    /* 7. Parts must not go back and forth between a dead region and one that keeps failing. */
+    /* 7. After two fruitless cut-overs, wait longer before an undo to a lost region. Otherwise the
+     * lease and the database would go back and forth between a dead region and a destination that
+     * keeps failing. */
     if (is->was_fruitless && j->is_lost && is->is_deprived && j->ruling->to == is->users) {
         return 2 * LONG_WAIT * is->confirm_ms;
     }
@@ -488,7 +576,8 @@ static uint64_t find_patience_ms(const struct judging *j) {
     return may_recover ? LONG_WAIT * is->confirm_ms : is->confirm_ms;
 }
 
-/* Returns why the answer isn't the open move's destination. */
+/* Returns the reason why the rule no longer chooses the open move's destination. `lack` is what
+ * rules that destination out, or REASON_NONE. */
 static enum reason why_replaced(const struct judging *j, enum reason lack) {
     if (!is_leaving(j)) {
         return is_voted_down(j, j->is->users) ? REASON_DOWN : j->is->regions[j->is->users].gate;
@@ -501,18 +590,24 @@ static enum reason why_replaced(const struct judging *j, enum reason lack) {
     return lack != REASON_NONE ? lack : REASON_OUTRANKED;
 }
 
+/* Called when the rule's answer differs from the open move's destination. Records since when it has
+ * differed, when the leader is to replace the move with a TURN entry, and whether that is due. */
 static void plan_turn(const struct judging *j) {
     const struct situation *is = j->is;
     struct ruling *ruling = j->ruling;
+    assert(ruling->to != j->move->to);
     bool goes_on = is->last->epoch == ruling->epoch && is->last->differs_ms != 0;
     ruling->differs_ms = goes_on ? at_most(j, is->last->differs_ms, 0) : is->now_ms;
     ruling->turn_ms = ruling->differs_ms + find_patience_ms(j);
-    /* An undo would strand the users if that change has taken effect after all. */
+    /* A DNS change that got no reply may still have taken effect, and an undo would then leave
+     * users in a region without the service. So wait until the name servers would show the
+     * change. */
     if (ruling->reason == REASON_NO_DNS &&
         ruling->differs_ms + j->move->may_arrive_ms > ruling->turn_ms) {
         ruling->turn_ms = ruling->differs_ms + j->move->may_arrive_ms;
     }
-    /* 4. Parts can't be brought back to a region that has died with its nodes. */
+    /* 4. The lease and the database can't be brought back to a region that is down and whose nodes
+     * are silent too. So postpone the undo, unless it is due to a person's pause. */
     if (ruling->to == is->users && is->is_deprived && is->regions[is->users].is_silent &&
         is_voted_down(j, is->users) && ruling->reason != REASON_PAUSED) {
         ruling->turn_ms = RULING_UNDATED;
@@ -526,10 +621,13 @@ static void plan_turn(const struct judging *j) {
 
 /* --- the rule; 4. Without a reason or a destination, the answer is the users' region --- */
 
+/* Fills in the ruling about the open move: where the service should be, how far the move may go
+ * now, and when the move is to be replaced if it leads elsewhere. */
 static void judge_move(const struct judging *j) {
     const struct move_facts *move = j->move;
     struct ruling *ruling = j->ruling;
     enum reason lacks[REGION_MAX] = {REASON_NONE};
+    assert(move->mover != MOVER_NONE);
     ruling->epoch = move->epoch;
     ruling->users = j->is->users;
     ruling->is_lost = j->is_lost;
@@ -542,7 +640,9 @@ static void judge_move(const struct judging *j) {
     }
 
     if (ruling->to != move->to) {
-        /* Until the move is replaced, records that can't be changed are still tried. */
+        /* A move that is to be replaced may only prepare. But if it has switched, and its only
+         * trouble is that DNS can't be changed, it keeps trying to change the records until it is
+         * replaced. */
         bool lacks_only_dns =
             move->has_switched && find_lacks(j, move->to) == REASON_BIT(REASON_NO_DNS);
         allow(j, lacks_only_dns ? ALLOW_ALL : ALLOW_PREPARING, why_replaced(j, lacks[move->to]));
@@ -558,9 +658,12 @@ static void judge_move(const struct judging *j) {
     }
 }
 
-/* Begins a ruling with the notes of the last ruling, brought up to date. */
+/* Starts a new ruling: copies the notes of the last ruling, and updates them from the situation.
+ * Returns the context for judging the move. */
 static struct judging begin_judging(const struct situation *is, struct ruling *ruling) {
     struct judging j = {.is = is, .move = &is->move, .ruling = ruling};
+    assert(ruling != is->last); /* the last ruling is read while the new one is written */
+    assert(is->order_count <= REGION_MAX);
     *ruling = (struct ruling){.time_ms = is->now_ms};
     for (uint32_t i = 0; i < is->order_count; i++) {
         uint32_t r = is->order[i];

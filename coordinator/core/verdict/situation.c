@@ -1,5 +1,6 @@
 /* Gathers what the rule for moves needs to know (core/rule.h), from committed state and from the
- * leader's readings. Nothing here weighs one fact against another. */
+ * leader's readings. This file only collects the facts; rule.c draws the conclusions. */
+#include <assert.h>
 #include <string.h>
 
 #include "apply/apply.h"
@@ -16,14 +17,16 @@
 #include "plan_rules.h"
 #include "words.h"
 
-/* A zone that has got this many requests within this time, and has taken none, counts as down. */
+/* A DNS zone counts as down if a step has tried to change it this many times, and for at least this
+ * long, without success. */
 #define DNS_STUCK_ATTEMPTS 3
 #define DNS_STUCK_MS 30000
 
-/* A step at the replica set that holds the switch for this long counts as failed. It is long enough
- * for three attempts to hand the primary over. */
+/* A step at the replica set counts as failed if it has delayed the switch for this long. The time
+ * is enough for three attempts to hand the primary over. */
 #define SET_STUCK_MS 90000
 
+/* The context of one call of situation_read. */
 struct reading {
     const struct state *state;
     const struct policy_input *input;
@@ -31,12 +34,14 @@ struct reading {
     const struct service *s;
     const struct spec_service *spec;
     struct mongo_view view;
-    bool knows_set; /* the view has members, or the service has no replica set */
+    bool knows_set; /* `view` lists the set's members, or the service has no replica set */
     bool zones_fail;
-    bool is_step_of_run; /* a runbook has ordered the last move */
+    bool is_step_of_run; /* a step of an open runbook run has ordered the last move */
 };
 
-/* Whether the rule judges the service's last move. */
+/* Whether the rule must judge the service's last move. The move must have been opened under the
+ * rule (feature level 5). It must be open and not being cancelled, or else have lapsed in a way
+ * that TURN may still undo. */
 static bool is_judged(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool goes_on = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
@@ -65,8 +70,10 @@ bool rule_needs_dns(const struct state *state, uint32_t service) {
 
 /* --- regions --- */
 
-/* The lag was measured recently enough when the move was decided, so for its destination only the
- * lag itself counts. */
+/* Returns the reason why the replica set has no member to promote in the region, or REASON_NONE.
+ * The gate `replication_lag` can also fail without a lag above the limit, if the measurement is too
+ * old. That is ignored for the open move's destination, because its lag was measured recently
+ * enough when the move was decided. */
 static enum reason find_set_lack(const struct reading *r, uint32_t region, bool is_destination) {
     struct gate_reading gates[GATE_COUNT];
     const struct gate_reading *lag = &gates[GATE_REPLICATION_LAG];
@@ -78,12 +85,15 @@ static enum reason find_set_lack(const struct reading *r, uint32_t region, bool 
                                                                                     : REASON_NONE;
 }
 
+/* Returns the reason for the first gate that rules the region out as a destination, or REASON_NONE.
+ * The region's health isn't tested here; rule.c judges that. */
 static enum reason find_failing_gate(const struct reading *r, uint32_t region,
                                      bool is_destination) {
     if (under_maintenance(r->state, r->service, region)) {
         return REASON_MAINTENANCE;
     }
-    /* A move has its place in the destination, unless it is a switchover that still prepares. */
+    /* An open move already counts towards its destination's `max_active`, so it needs no further
+     * room there. The exception is a switchover that is still waiting for its copies. */
     bool has_place = is_destination && !execution_is_preparing(&r->s->execution);
     if (!destination_has_values(r->state, r->service, region) ||
         !(has_place || destination_has_room(r->state, r->service, region)) ||
@@ -94,11 +104,12 @@ static enum reason find_failing_gate(const struct reading *r, uint32_t region,
         !errors_region_is_better(r->state, r->service, region)) {
         return REASON_ERRORS; /* state_apply would refuse this destination */
     }
-    /* A missing reading never replaces a move. */
+    /* If there is no view of the replica set, as just after an election, don't rule out the open
+     * move's destination. A missing reading must never cause a move to be replaced. */
     return is_destination && !r->knows_set ? REASON_NONE : find_set_lack(r, region, is_destination);
 }
 
-/* Returns the median of the nodes' shares of failed probes. */
+/* Returns the percentage of failed probes in the region, as the median of the nodes' reports. */
 static uint32_t find_errors_percent(const struct reading *r, uint32_t region) {
     uint64_t shares[NODE_MAX];
     uint32_t count = 0;
@@ -113,6 +124,7 @@ static uint32_t find_errors_percent(const struct reading *r, uint32_t region) {
     return (uint32_t)value_at_rank(shares, count, count / 2);
 }
 
+/* Whether the leader can send users to the region by writing the latch, without changing a zone. */
 static bool latch_leads_to(const struct reading *r, uint32_t region) {
     return r->s->armed && !r->input->readings[r->service].latch_fails &&
            (region == r->spec->home || region == r->spec->latch.region);
@@ -138,7 +150,8 @@ static struct region_facts read_region(const struct reading *r, const struct sit
     enum opinion_value verdict = votes_verdict(&votes);
     bool is_destination = is->move.mover != MOVER_NONE && is->move.to == region;
     bool is_alive = verdict == OPINION_UP || verdict == OPINION_DEGRADED;
-    /* A move's switch makes a cold standby active, but it is starting until the users arrive. */
+    /* The step `switch` makes a cold standby the active region. Keep treating the destination as a
+     * cold standby until the users have arrived there, because it may still be starting. */
     bool is_cold = is_destination && region != is->users
                        ? capacity_rests_cold(r->state, r->service, region)
                        : destination_passes_as_cold(r->state, r->service, region);
@@ -155,13 +168,16 @@ static struct region_facts read_region(const struct reading *r, const struct sit
         .has_copies = r->spec->capacity_count == 0 || (readings->ready_regions >> region & 1) != 0,
         .is_platform_down = (readings->unread_regions >> region & 1) != 0,
         .was_lowered = execution->kind == EXECUTION_STANDBY && execution->to == region,
-        /* The probes of a cold standby fail until it has started. */
+        /* The probes of a cold standby fail until it has started, so those failures aren't
+         * errors. */
         .errors_percent = is_cold && !is_alive ? 0 : find_errors_percent(r, region),
     };
 }
 
 /* --- the move --- */
 
+/* Fills in the facts that follow from the move's steps: whether its copies are ready, whether
+ * `before_switch` has ended, and whether a step of the cut-over has failed. */
 static void read_steps(const struct execution *execution, uint64_t now_ms,
                        struct move_facts *move) {
     move->has_all_copies = move->has_waited = true;
@@ -188,6 +204,8 @@ static void read_steps(const struct execution *execution, uint64_t now_ms,
     move->has_all_copies = move->has_all_copies || is_wait_released;
 }
 
+/* Fills in the facts that follow from the move's changes of zones and of the latch. Also corrects
+ * the users' region if the name servers show a change for which no reply has come. */
 static void read_dns_steps(struct reading *r, struct situation *is) {
     const struct execution *execution = &r->s->execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -211,15 +229,19 @@ static void read_dns_steps(struct reading *r, struct situation *is) {
             is->move.may_arrive_ms = shows_ms;
         }
     }
-    /* Name servers still answer when an API has taken a change and died before its reply. One zone
-     * is enough: an undo would only exchange its users for those of the other zones. */
+    /* A zone's API may have applied a change, and died before it replied. The name servers then
+     * still show the change, and the users count as moved to the active region. One changed zone is
+     * enough: an undo would help the users of the other zones, but strand the users of this
+     * zone. */
     uint32_t left_regions = r->input->readings[r->service].left_regions;
     if (is->move.may_arrive_ms != 0 && (left_regions >> is->users & 1) != 0) {
         is->users = r->s->active;
     }
 }
 
-/* The nodes keep probing a cold standby that a move is leaving. */
+/* Whether the nodes stop running a critical check in the region once it is no longer active
+ * (`standby: skip`). That isn't so for a cold standby, which they keep probing while a move is
+ * leaving it. */
 static bool skips_some_check(const struct reading *r, uint32_t region) {
     bool skips = false;
     for (uint32_t c = 0; c < r->spec->check_count; c++) {
@@ -277,8 +299,10 @@ static void read_move(const struct reading *r, struct situation *is) {
 
 /* --- the situation --- */
 
-/* Time stands still for the rule while no majority of the clocks agrees, as just after an
- * election. Committed time is no substitute, because it jumps when a wrong clock comes or goes. */
+/* Returns the rule's current time, which is that of a majority of the nodes' clocks. While no
+ * majority agrees, as just after an election, returns the time of the last ruling, so that no
+ * deadline passes. Committed time is no substitute, because it jumps when a node with a wrong clock
+ * comes or goes. The result is never 0, which means "unused" in a ruling. */
 static uint64_t read_time_ms(const struct reading *r) {
     struct clocks clocks;
     clocks_read(r->state, r->input, &clocks);
@@ -316,6 +340,7 @@ static void read_spec(const struct reading *r, struct situation *is) {
 
 void situation_read(const struct state *state, const struct policy_input *input, uint32_t service,
                     struct situation *ret) {
+    assert(service < SERVICE_MAX);
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     struct reading r = {.state = state,
@@ -333,7 +358,8 @@ void situation_read(const struct state *state, const struct policy_input *input,
     read_runs(&r, ret);
     ret->now_ms = read_time_ms(&r);
     ret->last = &s->ruling;
-    /* A new failover leaves the active region, even if an older move has left the users behind. */
+    /* Without a move to judge, take the active region as the users' region, even if an older move
+     * has left the users elsewhere. A new failover would start from the active region. */
     ret->users = is_judged(s) ? move_users_region(s) : s->adopted ? s->active : r.spec->home;
     ret->suspect_index = s->suspect.index;
     ret->is_suspected_of_errors = errors_are_the_reason(state, service);

@@ -10,24 +10,26 @@
 
 #define DIRECTORY_OWN_GROUP ((gid_t)-1)
 
-/* Writes "directory/name". Fails with ERROR_LIMIT. */
+/* Stores the path "directory/name" in ret_path. Returns ERROR_LIMIT if the path is too long. */
 enum error_code directory_path(const char *directory, const char *name, char ret_path[PATH_MAX],
                                struct error *error);
 
 /* Makes the directory unless it exists. Its parent must exist. A new directory gets exactly this
- * mode, whatever the umask is. No other thread may be making files. */
+ * mode, whatever the umask is. The function briefly changes the process's umask, so no other thread
+ * may be creating files meanwhile. */
 enum error_code directory_make(const char *directory, mode_t mode, gid_t group,
                                struct error *error);
 
-/* Writes and syncs a temporary file, and then renames it. So the name never shows a partial file,
- * or one with another mode or group. An existing file is replaced. */
+/* Writes a file atomically: writes and syncs a temporary file, and then renames it to `name`. So a
+ * reader never sees a partial file, or a file with the wrong mode or group. An existing file is
+ * replaced. */
 enum error_code directory_write(const char *directory, const char *name, mode_t mode, gid_t group,
                                 const void *bytes, size_t size_bytes, struct error *error);
 
-/* Waits until the disk has the names in a directory, or the content of a file. */
+/* Calls fsync(2) on the path. That makes a directory's entries, or a file's content, durable. */
 enum error_code directory_sync(const char *path, struct error *error);
 
-/* Removes the directory with all that it holds, as far as that is possible. Follows no link. */
+/* Removes the directory and everything in it, and ignores errors. Doesn't follow symbolic links. */
 void directory_remove(const char *directory);
 
 #endif

@@ -46,7 +46,8 @@ enum error_code codec_encode_backup(const struct state *state, const char *node,
                                     struct buffer *out, struct error *error);
 
 /* Checks that the bytes are a whole, undamaged backup, and reads the head. Doesn't decode the
- * state, so any feature level passes. A message is worded to follow the file's name and a colon.
+ * state, so any feature level passes. An error's message is worded so that the caller can put the
+ * file's name and a colon before it. The errors are:
  *
  *   ERROR_INVALID      not a backup of Noctua, or empty
  *   ERROR_CORRUPT      cut short, or damaged; the message says which

@@ -1,5 +1,5 @@
-/* The adoption of services after a recovery, and what the leader has found out about the region
- * that serves a service which isn't adopted. See "Recovery" in
+/* Rules for adopting services after a recovery. Also the clues from which the leader finds out
+ * which region serves a service that isn't adopted. See "Recovery" in
  * docs/internals/protocol.md. */
 #ifndef CORE_ADOPTION_H
 #define CORE_ADOPTION_H
@@ -17,9 +17,10 @@ static inline bool service_awaits_adoption(const struct service *service) {
  * recovered, because only then are its earlier incarnations known. */
 bool fence_is_of_stranger(const struct state *state, const char *text);
 
-/* Whether the open execution must refuse the fence because it is a stranger's. A person accepts
- * such a fence by an adoption that skips the gate `target_ready`. A move may be the first to meet
- * the fence, if it has replaced an adoption that couldn't read the target. */
+/* Whether the open execution must refuse the fence because another group wrote it
+ * (fence_is_of_stranger). A person can accept such a fence with an adoption that skips the gate
+ * `target_ready`. Moves need this check too: a move may be the first to read the fence, if it has
+ * replaced an adoption that couldn't read the target. */
 bool execution_refuses_fence(const struct state *state, const struct execution *execution,
                              const char *text);
 
@@ -35,13 +36,14 @@ struct clue {
     char words[REASON_SIZE]; /* why the target wasn't read, or why no region fits */
 };
 
-/* The clues about a service. Those of targets that the service lacks are unread. */
+/* All clues about the region that serves a service. If the service has no target of some kind, that
+ * clue's `is_read` is false. */
 struct whereabouts {
     struct clue zones[ZONE_MAX], set, latch;
     /* The name servers are asked only about the zones in `doubtful_zones`. This clue counts as read
      * if they have answered for each record in those zones. */
     struct clue answers;
-    bool answers_may_be_old; /* one of them came from a cache, or perhaps from a secondary */
+    bool answers_may_be_old; /* an answer came from a cache, or perhaps from a secondary server */
     /* The zones whose records don't show where users go, as bits: the zone couldn't be read, or the
      * latch chooses between its records. */
     uint32_t doubtful_zones;

@@ -2,8 +2,9 @@
  * as soon as the active region is suspected, so that the copies start during `confirm`.
  *
  * An early raise is not an execution. The log entry RAISE only allows the leader to send requests
- * (executor/early_raise.h). It takes no epoch, and no gate reads it, so it can't hold up a failover
- * or a person's command. A failover runs its own steps `scale`, and finds the copies ready. */
+ * (executor/early_raise.h). The entry uses no epoch, and no gate depends on it, so it can't hold up
+ * a failover or a person's command. A failover runs its own steps `scale`, and finds the copies
+ * ready. */
 #ifndef CORE_EARLY_RAISE_H
 #define CORE_EARLY_RAISE_H
 
@@ -16,8 +17,9 @@ enum core_error early_raise_refusal(const struct state *state, uint32_t service,
 uint32_t early_raise_choose(const struct state *state, const struct policy_input *input,
                             uint32_t service);
 
-/* Returns a bitmask of the regions that the leader may now ask for service->early_copies. A RAISE
- * entry of the open confirm window has named each of them, and its conditions still hold. */
+/* Returns a bitmask of the regions that the leader may now scale up to service->early_copies. A
+ * region is included if a RAISE entry has named it during the open confirm window, and
+ * early_raise_refusal still allows it. */
 uint32_t early_raise_regions(const struct state *state, uint32_t service);
 
 /* Returns the cold standbys among early_raise_regions that the nodes must probe, so that their
@@ -31,9 +33,10 @@ static inline bool early_raise_is_starting(const struct state *state, uint32_t s
     return region < REGION_MAX && (early_raise_probed_regions(state, service) >> region & 1) != 0;
 }
 
-/* Writes the ID (eid) with which the requests of an early raise are marked. It has the service's
- * next epoch, and an index that no step `scale` or `lower` has. So a delayed step `lower` sees a
- * later raise and changes nothing, but the next operation may lower the region. */
+/* Writes the ID (eid) with which the requests of an early raise are marked. The ID has the
+ * service's next epoch, and a step index that no step `scale` or `lower` has. So a delayed step
+ * `lower` of an earlier operation finds a newer mark and changes nothing, but the next operation
+ * may still scale the region down. */
 void early_raise_eid(const struct state *state, uint32_t service, char eid[EID_SIZE]);
 
 #endif

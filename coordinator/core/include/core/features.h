@@ -1,7 +1,8 @@
-/* Feature levels let two versions apply every log entry alike: commands and rules above the
- * committed level are neither proposed nor applied. features.def names what each level adds.
+/* Feature levels make sure that nodes of two versions apply every log entry in the same way.
+ * Commands and rules above the group's committed level are neither proposed nor applied.
+ * features.def lists what each level adds.
  *
- * Code asks for a rule by its name, and never compares a level with a number:
+ * Code tests for a feature by its name, and never compares a level with a number. Use
  * `state_has(state, FEATURE_RUNBOOKS)` (core/state.h), or level_has where there is no state. */
 #ifndef CORE_FEATURES_H
 #define CORE_FEATURES_H
@@ -13,14 +14,16 @@
 /* The highest level of the product. To begin a new level, raise this number. */
 #define FEATURE_LEVEL_OF_PRODUCT 5
 
-/* The highest level of this build. The tests' build that plays the next version has one more. */
+/* The highest level that this build supports. Upgrade tests use a build with NOCTUA_NEXT, which
+ * simulates the next release and has one more level. */
 #ifdef NOCTUA_NEXT
 #define FEATURE_LEVEL_NEWEST (FEATURE_LEVEL_OF_PRODUCT + 1)
 #else
 #define FEATURE_LEVEL_NEWEST FEATURE_LEVEL_OF_PRODUCT
 #endif
 
-/* A feature's value is its level, so the features of one level are equal. */
+/* The value of each constant is the level that adds the feature. So the features of one level have
+ * equal values. */
 enum feature {
     FEATURE_NONE, /* every level has it */
 #define X(NAME, level, sentence) FEATURE_##NAME = (level),

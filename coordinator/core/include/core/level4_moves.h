@@ -1,7 +1,8 @@
 /* The rules for moves that were opened at feature level 4. At that level, state_apply itself
  * decides whether a step may go ahead, and whether the move is ended, undone or redirected when its
- * destination is dead. The functions of core/move.h call these for such a move, and for its undo or
- * redirection. Their behaviour must never change. tests/model/stages.pml is their model. */
+ * destination is dead. The functions of core/move.h call the functions below for such a move, and
+ * for the move that undoes or redirects it. The behaviour of these functions must never change.
+ * tests/model/stages.pml models it. */
 #ifndef CORE_LEVEL4_MOVES_H
 #define CORE_LEVEL4_MOVES_H
 
@@ -26,14 +27,18 @@ enum move_way_out level4_way_out_of(const struct state *state, uint32_t service)
 bool level4_may_be_given_up(const struct service *service);
 /* Whether an undo or a redirection is due, and `region` could be its destination. */
 bool level4_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
-/* Lists those regions, the well ones first, and returns their number. */
+/* Lists the regions for which level4_may_turn_to is true, and returns their number. Regions that
+ * are voted alive and have the standing "well" come first. */
 uint32_t level4_list_turns(const struct state *state, uint32_t service,
                            uint32_t regions[REGION_MAX]);
-/* Returns the first of them for which all gates but `mode` pass, or else the first, or
- * NONE_INDEX. */
+/* Returns the first region from level4_list_turns that passes all gates except perhaps `mode`. If
+ * there is none, returns the first region of the list, or NONE_INDEX if the list is empty. */
 uint32_t level4_turn_destination(const struct state *state, uint32_t service);
+/* Returns the first gate that forbids turning the move to the region, or GATE_COUNT if none
+ * does. */
 enum gate level4_turn_gate(const struct state *state, uint32_t service, uint32_t region);
-/* policy_choose_turn for such a move. */
+/* Implements policy_choose_turn for a move of level 4. Stores the best region to turn to in
+ * *ret_to, or NONE_INDEX, and returns the gate that forbids that turn, or GATE_COUNT. */
 enum gate level4_choose_turn(const struct state *state, const struct policy_input *input,
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]);
@@ -44,15 +49,18 @@ void level4_end_if_due(struct apply *a, uint32_t service);
 /* Applies a TURN entry that has passed its checks. */
 void level4_turn(struct apply *a);
 
+/* Whether a new failover out of the active region may replace the open move. */
 bool level4_gives_way(const struct service *service, bool automatic);
 
 /* Returns the reason why the step `capacity` must not end as done, for example that the active
  * region has become suspected during a switchover. Returns NULL if there is none. */
 const char *level4_capacity_objection(const struct state *state, uint32_t service);
+/* Whether the region that the open move is leaving still gets its lease. */
 bool level4_keeps_lease(const struct execution *execution);
 
-/* These three are called when a step has started, when users were sent to the destination, and when
- * the last step has ended. They count the move for `max_moves`, and start the `cooldown`. */
+/* These functions count an automatic move for `max_moves`, and start the `cooldown`. The first is
+ * called when a step has started, the second when users were sent to the destination, and the third
+ * when the last step has ended. */
 void level4_note_step(struct state *state, uint32_t service);
 void level4_note_redirect(struct state *state, uint32_t service);
 void level4_note_end(struct state *state, uint32_t service);

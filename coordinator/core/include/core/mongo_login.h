@@ -1,12 +1,13 @@
-/* Why a node can't use its login at a replica set. The words `auth` and `credentials` in a member's
- * `trouble` each cover several of these causes. Reports carry the numbers, so never change one. */
+/* The detailed causes for which a node can't log in to a replica set. A member's `trouble` says
+ * only `auth` or `credentials`, and each of those words covers several causes. Nodes send these
+ * values as numbers in their reports, so never renumber them. */
 #ifndef CORE_MONGO_LOGIN_H
 #define CORE_MONGO_LOGIN_H
 
 #include <stdbool.h>
 
 enum mongo_login_fault {
-    LOGIN_FAULT_NONE, /* or the node doesn't tell */
+    LOGIN_FAULT_NONE, /* no fault, or the node doesn't report the cause */
     LOGIN_FAULT_REFUSED,
     LOGIN_FAULT_NO_RIGHT,
     LOGIN_FAULT_ANONYMOUS, /* the server demands a login, and the spec has none */

@@ -2,8 +2,8 @@
  * are served" in docs/internals/protocol.md). `status`, `plan`, `ready` and `spec validate` all
  * show this sum. No decision depends on it.
  *
- * A caller gets the times of the parts from promise_times_of_spec, corrects those of which it knows
- * more (explain/promises.h), and passes them to promise_add_up. */
+ * A caller gets the times of the parts from promise_times_of_spec, replaces the times for which it
+ * has better figures (explain/promises.h), and passes them to promise_add_up. */
 #ifndef CORE_PROMISE_H
 #define CORE_PROMISE_H
 
@@ -14,7 +14,8 @@
  * (docs/topics/dns.md#the-latch). */
 #define LATCH_FOLLOWS_MS 40000
 
-/* The time of a part that Noctua can't know. Such a part comes on top of the sum. */
+/* Stands for the duration of a part that Noctua can't predict. Such a part is left out of the sum,
+ * so users wait for it in addition. */
 #define PROMISE_UNKNOWN UINT64_MAX
 
 /* How long each part takes by itself. */
@@ -28,17 +29,19 @@ struct promise_times {
 };
 
 struct promise {
-    /* What each part adds to the sum, in whole seconds, or PROMISE_UNKNOWN. Of the copies' time,
-     * that is only what outlasts the parts beside it. */
+    /* What each part adds to the sum, in milliseconds rounded up to whole seconds, or
+     * PROMISE_UNKNOWN. PART_COPIES adds only the time by which the copies take longer than the
+     * parts that run in parallel with their start. */
     uint64_t ms[PART_COUNT];
-    uint64_t sum_ms; /* of the parts that are known */
+    uint64_t sum_ms; /* the sum of the parts whose duration is known */
 };
 
 /* Returns the time in which an accepted change reaches all of the zone's name servers. */
 uint64_t promise_zone_ms(const struct spec_zone *zone);
 
-/* Returns the times of an automatic failover, from the death of the active region on, as far as the
- * spec tells them. `by_latch` says that an armed latch can send the users to the new region. */
+/* Returns the duration of each part of an automatic failover, beginning at the death of the active
+ * region, as far as the spec alone determines it. Pass true as `by_latch` if an armed latch can
+ * send the users to the new region. */
 struct promise_times promise_times_of_spec(const struct spec_service *spec, uint64_t confirm_ms,
                                            bool by_latch);
 

@@ -8,20 +8,20 @@ enum promise_part {
     PART_DETECTION, /* probes fail, a leader is elected, and the decision is committed */
     PART_CONFIRM,   /* the confirm window */
     PART_APPROVAL,  /* in mode `advise`, a person approves the move */
-    PART_DEBTS,     /* the requests of an earlier move are made impossible */
+    PART_DEBTS,     /* fences are replaced, so that late requests of an earlier move fail */
     PART_LEASE,     /* the old region's lease runs out */
     PART_PROMOTION, /* the replica set gets its new primary, which takes a test write */
     PART_RUNBOOK,   /* the runbook `before_switch` */
     PART_COPIES,    /* enough copies start in the new region */
     PART_SWITCH,    /* the active region changes, and the changes of the records are sent */
-    PART_SERVER,    /* an own zone's primary server, which has died with the region, returns */
+    PART_SERVER,    /* an own zone's primary name server died with the region, and must return */
     PART_DNS,       /* those changes reach all name servers */
     PART_TTL,       /* resolvers forget the old answer */
     PART_BALANCERS, /* without DNS records, load balancers notice the switch on the HTTP port */
     PART_COUNT
 };
 
-/* The part of a step that belongs to none. */
+/* In steps.def, marks a kind of step that belongs to no part. */
 #define PART_NONE PART_COUNT
 
 #endif

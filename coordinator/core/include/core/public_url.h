@@ -48,8 +48,8 @@ static inline bool spec_has_public_url(const struct spec_service *service) {
     return service->public_url.url[0] != '\0';
 }
 
-/* Whether the record leads the users of `public_url` over this family of addresses. A CNAME record
- * does so for both families. */
+/* Whether this is the DNS record through which users reach `public_url` over this address family. A
+ * CNAME record serves both families. */
 bool url_record_leads_users(const struct spec_service *service, const struct spec_record *record,
                             enum url_family family);
 
@@ -59,9 +59,10 @@ bool url_record_leads_users(const struct spec_service *service, const struct spe
 const char *url_destination(const struct spec_service *service, uint32_t region, uint32_t active,
                             enum url_family family);
 
-/* Returns the family whose finding says what users get. That is usually IPv4. IPv6 decides if IPv4
- * has no address, or if a server that was reached over IPv6 fails. A failure to connect over IPv6
- * doesn't count, because browsers then use IPv4, and because many nodes have no IPv6. */
+/* Returns the address family whose finding best shows what users experience. That is usually IPv4.
+ * It is IPv6 if IPv4 wasn't tried or has no address, or if only a server that was reached over IPv6
+ * fails. A failure to connect over IPv6 doesn't count, because browsers then use IPv4, and because
+ * many nodes have no IPv6. */
 enum url_family url_deciding_family(const struct url_finding findings[URL_FAMILY_COUNT]);
 
 /* Describes the finding in words that follow the URL's host, such as "answers 404". Returns
@@ -90,7 +91,8 @@ struct served_facts {
     char words[REASON_SIZE];
 };
 
-/* The regions in which a node's own requests of the URL have worked. */
+/* Where this node's earlier requests of the URL have worked: in no region, only in other regions,
+ * or in the region that is being judged. */
 enum url_history { URL_WORKED_NOWHERE, URL_WORKED_ELSEWHERE, URL_WORKED_THERE };
 
 /* Concludes from the finding of one node whether users are served. A failure may be the node's own:

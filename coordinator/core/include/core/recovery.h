@@ -5,13 +5,14 @@
 
 #include "core/command.h"
 
-/* Returns an incarnation above `last`. Like that of a bootstrapped group it follows the wall clock,
- * so it also exceeds incarnations that the copy doesn't know. The random part keeps two recoveries
- * from the same copy apart. */
+/* Returns an incarnation number above `last`. As in a bootstrap, the number is based on the wall
+ * clock, so it also exceeds later incarnations that the copy doesn't know of. A random addition
+ * keeps two recoveries from the same copy from choosing the same number. */
 uint64_t recovery_choose_incarnation(uint64_t last, uint64_t wall_ms, uint64_t random);
 
-/* Applies FEATURE if the copy is below feature level 4, and then RECOVER. No older node can be in
- * the new group. */
+/* Applies the entry RECOVER to the state. If the state is below feature level 4, first raises it to
+ * that level with an entry FEATURE. That is safe, because the new group has no node of an older
+ * version. */
 enum core_error recovery_apply(struct state *state, const struct command_recover *recover,
                                uint64_t wall_ms);
 

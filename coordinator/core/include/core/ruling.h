@@ -32,22 +32,28 @@ enum reason {
 #define REASON_BIT(reason) (UINT32_C(1) << (reason))
 _Static_assert(REASON_COUNT <= 32, "reasons are bits of a uint32_t");
 
-/* A time in a ruling that will be set when the event that it depends on has happened. */
+/* The placeholder for a deadline whose wait hasn't begun yet. It is later than any real time, and a
+ * later ruling replaces it when the wait begins. */
 #define RULING_UNDATED TIME_MAX_MS
 
-/* What the rule remembers of one region. Times are those of a majority's clocks, and 0 if unused.
- */
+/* What the rule remembers about one region. Times are wall times by the clocks of a majority of the
+ * nodes, and are 0 if unused. */
 struct region_notes {
-    /* Why the region is no destination for the failover of the confirm window (enum reason). */
+    /* While a confirm window is open: why the failover at its end couldn't go to this region (enum
+     * reason). */
     uint32_t lack;
-    /* When the copies that a move has asked for are overdue. While this time is set, the nodes
-     * probe the region even if it is a cold standby. */
+    /* The deadline for the copies that a move has asked for in the region. While this time is set,
+     * the nodes probe the region even if it is a cold standby. */
     uint64_t due_ms;
-    bool has_answered;   /* since a move asked for those copies */
-    bool was_dead;       /* the region or its platform, since a move asked for those copies */
-    uint64_t failed_ms;  /* when a cut-over to the region was given up because a step had failed */
-    uint64_t excused_ms; /* until then, Noctua's own steps explain an outage of the region */
-    uint64_t doubted_ms; /* after two fruitless cut-overs: until then, its return doesn't count */
+    bool has_answered;  /* the region has been voted alive since a move asked for those copies */
+    bool was_dead;      /* the region or its platform was dead, and may have missed that request */
+    uint64_t failed_ms; /* when a cut-over to the region was given up because a step had failed */
+    /* Until this time, an outage of the region is blamed on Noctua's own steps, and doesn't
+     * count. */
+    uint64_t excused_ms;
+    /* After two cut-overs that moved no users, a region that has come back from an outage can't
+     * become a new destination before this time. */
+    uint64_t doubted_ms;
 };
 
 struct ruling {
@@ -62,36 +68,45 @@ struct ruling {
     /* Why the move may not go further, or why `to` isn't its destination (enum reason). A later
      * version may give a value that this version doesn't know. */
     uint32_t reason;
-    /* If `to` isn't the move's destination: since when, and when the move is to be replaced.
-     * `turn_ms` is RULING_UNDATED while the silent nodes of the users' region delay that. */
+    /* These are set if `to` isn't the move's destination. `differs_ms` is the time since which the
+     * two have differed, and `turn_ms` is the time at which the move is to be replaced. `turn_ms`
+     * is RULING_UNDATED while an undo must wait because the nodes of the users' region are
+     * silent. */
     uint64_t differs_ms, turn_ms;
     bool is_turn_due;
-    uint32_t waived; /* the reasons that don't hold this switchover, as bits */
-    /* Not 0 if the users have arrived in a region that hasn't answered since. The region has
-     * answered if it is voted alive after this time. */
+    /* Reasons that the person who ordered this switchover has accepted, as a mask of REASON_BIT
+     * values. They don't hold the move up. */
+    uint32_t waived;
+    /* Nonzero if the users have arrived in a region that hasn't answered since. The region counts
+     * as having answered once it is voted alive after this time. */
     uint64_t trial_ms;
-    /* A lost region that had errors may only look dead by chance. If it stays lost until this time,
-     * its death is certain. The time is 0 if there is no such doubt. */
+    /* A users' region that was failing many probes may only look dead by chance. If it stays lost
+     * until this time, its death counts as certain. The time is 0 if there is no such doubt. */
     uint64_t certain_ms;
-    /* After two fruitless cut-overs: when another may begin if the users' region stays lost, or 0;
-     * and whether that region has once come back after such a time. */
+    /* After two cut-overs that moved no users, `retry_ms` is the time at which another may begin if
+     * the users' region stays lost; otherwise it is 0. `has_come_back` says that the region has
+     * once recovered after such a time, which lengthens the next wait. */
     uint64_t retry_ms;
     bool has_come_back;
-    /* The confirm window that is open, or 0; and the bit of the region that its failover would lead
-     * to, or 0. */
+    /* `suspect_index` is the log index that opened the current confirm window, or 0. `chosen` has
+     * the bit of the region to which a failover would go at the end of that window, or is 0 if no
+     * region qualifies. */
     uint64_t suspect_index;
     uint32_t chosen;
     struct region_notes regions[REGION_MAX];
 };
 
-/* Whether two rulings differ at most in their time. */
+/* Whether two rulings are equal in all fields except `time_ms`. */
 bool rulings_are_alike(const struct ruling *a, const struct ruling *b);
 
-/* These functions also accept a reason of a later version. The text follows a region's name. */
+/* Return a reason's name for JSON output, its text for people, and that text in the past tense
+ * (reasons.def). The texts are worded to follow a region's name. An unknown reason, which a later
+ * version may have written, gets a general text. */
 const char *reason_word(uint32_t reason);
 const char *reason_text(uint32_t reason);
 const char *reason_past_text(uint32_t reason);
-/* Returns the gate that stands for the reason, or GATE_COUNT. */
+/* Returns the gate that is shown as failing if a region is ruled out for this reason, or GATE_COUNT
+ * if there is none. */
 enum gate reason_gate(uint32_t reason);
 
 #endif

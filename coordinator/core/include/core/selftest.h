@@ -1,27 +1,28 @@
 /* What `noctuactl selftest` is to do in a zone, and what the leader has found there.
- * watch/selftest.h runs the test, and operators/selftest.c puts the results into words. Nothing
- * of it is in the log or the state. */
+ * watch/selftest.h runs the test, and operators/selftest.c puts the results into words. Neither the
+ * plan nor the results are stored in the Raft log or the committed state. */
 #ifndef CORE_SELFTEST_H
 #define CORE_SELFTEST_H
 
 #include "core/spec.h"
 
 #define SELFTEST_ID_LENGTH 16    /* random hexadecimal digits */
-#define SELFTEST_LIMIT_MS 120000 /* for each check */
-/* Each text that a test writes is a fence whose group is this mark, and whose service is the test's
- * ID. */
+#define SELFTEST_LIMIT_MS 120000 /* the time limit of each check */
+/* Every TXT value that a self-test writes has the format of a fence. This mark takes the place of
+ * the group's name, and the test's ID takes the place of the service's name. */
 #define SELFTEST_MARK "noctua-selftest"
 
-/* A test has two TXT records: a fence, and a record named ID.FENCE. The fence's name is the same in
- * all tests of a group. The next test so finds the ID of an interrupted one, even in a zone that
- * can't be listed. */
+/* A self-test writes two TXT records: a fence, and a record whose name is the test's ID followed by
+ * the fence's name. All tests of a group use the same name for the fence. So the next test can read
+ * the ID of an interrupted test from the fence, even in a zone that can't be listed. */
 struct selftest_plan {
     char id[SELFTEST_ID_LENGTH + 1];
-    char domain[DNS_NAME_SIZE]; /* the name just above the fence's */
-    struct spec_zone zone;      /* with the name of the test's fence */
+    char domain[DNS_NAME_SIZE]; /* the parent domain of the fence's name */
+    /* The zone to test, with the name of the test's fence in place of the service's. */
+    struct spec_zone zone;
 };
 
-/* In the order in which they run. */
+/* The checks of a self-test, in the order in which they run. */
 enum selftest_check {
     SELFTEST_LEFTOVERS,
     SELFTEST_DOMAIN,
@@ -48,7 +49,7 @@ enum selftest_finding {
     SELFTEST_REPLY_LOST,
     SELFTEST_FIRST_WARNING = SELFTEST_REPLY_LOST,
     SELFTEST_SILENT,
-    SELFTEST_POSTPONED, /* the cleanup follows when no service moves */
+    SELFTEST_POSTPONED, /* the cleanup is postponed until no service is moving */
     /* The remaining findings are failures. */
     SELFTEST_LATE,
     SELFTEST_FIRST_FAILURE = SELFTEST_LATE,
@@ -74,7 +75,8 @@ struct selftest_result {
 struct selftest_report {
     char id[SELFTEST_ID_LENGTH + 1];
     bool is_over;
-    uint32_t asked_servers, current_servers; /* name servers, and those that have the change */
+    /* How many name servers were asked, and how many of them show the change. */
+    uint32_t asked_servers, current_servers;
     struct selftest_result results[SELFTEST_CHECK_COUNT];
 };
 

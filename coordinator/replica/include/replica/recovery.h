@@ -1,5 +1,6 @@
-/* What `noctuad recover` and `noctuad restore` do to a data directory, and ask of the peers. Each
- * function runs options->loop until it is done, so the loop must have no other work. */
+/* The work of `noctuad recover` and `noctuad restore` on a data directory, and their check for
+ * peers that still run. Each function runs options->loop until it is done, so the loop must have no
+ * other work. */
 #ifndef REPLICA_RECOVERY_H
 #define REPLICA_RECOVERY_H
 
@@ -9,12 +10,15 @@
 
 /* What a stopped node's data directory holds. */
 struct held_log {
-    /* The state after the whole log, committed or not. Its incarnation is 0 if the node has never
-     * been in a group. The caller frees it. */
+    /* The state that results from applying the whole log, including uncommitted entries. Its
+     * incarnation is 0 if the node has never been in a group. The caller frees it. */
     struct state *state;
-    uint64_t term, last_log_index; /* Raft's */
-    uint64_t next_boot;            /* shows whether the node has run since this reading */
-    bool votes_alone;              /* the node is its group's only voter */
+    /* Raft's current term, and the index of its last entry */
+    uint64_t term, last_log_index;
+    /* The boot number that the next opening of the directory will get. Any other number shows that
+     * the node has run since the log was read. */
+    uint64_t next_boot;
+    bool votes_alone; /* the node is its group's only voter */
 };
 
 /* Loads the log as a start would, but from a copy in `folder`, an empty temporary folder. Changes
@@ -23,16 +27,18 @@ struct held_log {
 enum error_code recovery_read_log(const struct replica_options *options, const char *folder,
                                   struct held_log *ret, struct error *error);
 
-/* Applies RECOVER to `copy`, and replaces the directory's log, which is `held`, with a snapshot of
- * the result. `recover` needs only its copy_wall_ms and from_backup. One atomic rename makes the
- * change, so after a crash the directory holds either log. ret_old_log receives the folder that
- * keeps the old log, or "" if that log was empty. */
+/* Applies RECOVER to `copy`, and replaces the directory's log with a snapshot of the result. `held`
+ * is what recovery_read_log has read from that directory. In `recover`, the caller sets only
+ * copy_wall_ms and from_backup. One atomic rename makes the change, so after a crash the directory
+ * holds either the old log or the new log. ret_old_log receives the path of the folder that keeps
+ * the old log, or "" if that log was empty. */
 enum error_code recovery_replace_log(const struct replica_options *options,
                                      const struct held_log *held, struct state *copy,
                                      struct command_recover recover, char ret_old_log[PATH_MAX],
                                      struct error *error);
 
-/* Opens this node's links for a few seconds, and accepts none. Sets *ret_name to a peer that runs
+/* Checks whether another node of the group is still running. For a few seconds, exchanges HELLO
+ * messages with the peers, but refuses every link. Sets *ret_name to the name of a peer that runs
  * and has a log, or to NULL if no such peer answers. */
 enum error_code recovery_call_roll(const struct replica_options *options, const char **ret_name,
                                    struct error *error);

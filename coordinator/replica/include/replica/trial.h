@@ -1,6 +1,6 @@
 /* Prepares the trial start of `noctuad --check-config`. A start writes to its data directory, so a
- * trial runs on a copy. The copy is as readable and writable as the original, so that the trial
- * fails where the real start would. */
+ * trial runs on a copy. Each copied file gives this process the same access rights as the original,
+ * so that the trial fails where the real start would. */
 #ifndef REPLICA_TRIAL_H
 #define REPLICA_TRIAL_H
 
@@ -11,22 +11,24 @@
 struct trial {
     const char *directory; /* the node's data directory, which stays as it is */
     const char *folder;    /* a temporary folder */
-    const char *copy;      /* in `folder`; doesn't exist yet */
+    const char *copy;      /* the path of the copy, in `folder`; it must not exist yet */
     const char *cluster, *node;
-    bool is_locked; /* by trial_is_locked */
-    bool may_make;  /* the node makes a missing directory by itself */
+    bool is_locked; /* the result of trial_is_locked: the node is running */
+    bool may_make;  /* a real start would create the data directory if it is missing */
 };
 
-/* Whether a process, which is the running node, has locked the data directory. */
+/* Whether the data directory is locked, which means that the node is running. */
 bool trial_is_locked(const char *directory);
 
-/* Makes the copy, and checks what a copy can't show: the room and the kind of the real file system.
- * The log of a running node isn't copied: it changes all the time, and the node has loaded it.
+/* Copies the data directory. Also checks the free space and the type of the real file system, which
+ * a trial on the copy can't test. The log of a running node isn't copied, because it changes all
+ * the time, and the node has already shown that it can be loaded.
  *
- * Returns ERROR_UNAVAILABLE if `folder` is unfit for a trial. Other errors would fail the start. */
+ * Returns ERROR_UNAVAILABLE if `folder` can't be used for a trial. Any other error means that a
+ * real start would fail. */
 enum error_code trial_prepare(const struct trial *trial, struct error *error);
 
-/* Makes a message about the copy name the real data directory. */
+/* Replaces the copy's path in the error's message with the path of the real data directory. */
 void trial_name_real_directory(const struct trial *trial, struct error *error);
 
 #endif

@@ -1,4 +1,5 @@
-/* `noctuad --check-config`, and what the short commands need when they run beside the daemon. */
+/* `noctuad --check-config`, and helpers for the commands of noctuad that may run while the daemon
+ * is running. */
 #ifndef SETUP_CHECK_H
 #define SETUP_CHECK_H
 
@@ -9,8 +10,9 @@ int node_check_config(struct noctuad *node);
 /* If this process runs as root, switches to the user who owns the directory. That user runs the
  * daemon, and so must own the files that are made there. Returns false if the switch fails. */
 bool node_become_owner(const char *directory);
-/* Sets the port of each listener to 0 if this node is running already, and has that port open.
- * `is_locked` says whether a process has locked the data directory. */
+/* If this node is already running, sets each port that it listens on to 0 in `config`, so that a
+ * trial start doesn't fail on the node's own ports. `is_locked` says whether a process has locked
+ * the data directory. */
 void node_spare_own_ports(struct node_config *config, bool is_locked);
 
 #endif

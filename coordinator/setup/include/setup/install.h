@@ -11,8 +11,8 @@
 
 struct installation {
     const char *config_path;
-    struct node_config config; /* as the bundle has it */
-    bool has_written;          /* some file was missing until now */
+    struct node_config config; /* the configuration in the bundle */
+    bool has_written;          /* this run has written at least one file */
 };
 
 /* Installs the bundle at this path, or from standard input if the path is NULL or "-". */

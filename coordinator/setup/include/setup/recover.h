@@ -14,8 +14,8 @@ struct recover_request {
 /* The state from which the new group is made. */
 struct recover_source {
     struct state *state;
-    uint64_t wall_ms;            /* the state knows nothing that happened after this time */
-    const char *backup;          /* as in the request */
+    uint64_t wall_ms;            /* events after this time are missing from the state */
+    const char *backup;          /* the backup's path, or NULL for the node's own log */
     char backup_node[NAME_SIZE]; /* the node that took the backup */
 };
 
@@ -24,7 +24,8 @@ int node_recover(struct noctuad *node, const struct recover_request *request);
 
 /* Prints what the source holds, and how old it is. */
 void recover_print_source(const struct noctuad *node, const struct recover_source *source);
-/* Prints what may be missing, what will happen, and what the person vouches for. */
+/* Prints what the source may lack, what the recovery will do, and what the person guarantees by
+ * confirming it. */
 void recover_print_terms(const struct noctuad *node, const struct recover_source *source);
 
 #endif
