@@ -97,7 +97,7 @@ static void read_one(const struct service_reader *s, const struct yaml_node *nod
 }
 
 void read_capacity(const struct service_reader *s, const struct yaml_node *node) {
-    if (yaml_is_none(node) || !reader_is_mapping(s->findings, node)) {
+    if (yaml_is_none(node) || !reader_expect_mapping(s->findings, node)) {
         return;
     }
     for (const struct yaml_node *one = node->first; one != NULL; one = one->next) {

@@ -129,7 +129,7 @@ static void read_latch(const struct service_reader *s) {
                               "the service can't have a zone with `server`; take one of them out");
         } else if (first != NULL) {
             find_error_at_key(s->findings, node, "latch: one is enough for all zones of a service");
-        } else if (reader_is_mapping(s->findings, node) && s->places->has_home) {
+        } else if (reader_expect_mapping(s->findings, node) && s->places->has_home) {
             if (node->count != 1) {
                 find_error_at_key(s->findings, node,
                                   "latch: one region with its bucket, as in {us-west-2: BUCKET}");

@@ -170,7 +170,7 @@ static bool is_derived_step(const struct yaml_node *step) {
 }
 
 void read_plan(const struct service_reader *s, const struct yaml_node *node) {
-    if (yaml_is_null(node) || !reader_is_mapping(s->findings, node)) {
+    if (yaml_is_null(node) || !reader_expect_mapping(s->findings, node)) {
         return;
     }
     for (const struct yaml_node *step = node->first; step != NULL; step = step->next) {

@@ -115,7 +115,7 @@ const char *reader_text(const struct service_reader *s, const struct yaml_node *
     return NULL;
 }
 
-bool reader_is_mapping(struct spec_findings *findings, const struct yaml_node *node) {
+bool reader_expect_mapping(struct spec_findings *findings, const struct yaml_node *node) {
     if (node->kind != YAML_MAPPING) {
         find_error(findings, node, "%s: keys and values are wanted here", node->key->text);
     }

@@ -93,7 +93,7 @@ const char *reader_template(const struct service_reader *s, const struct yaml_no
                             const char *what);
 
 /* Returns whether the value of a key is a mapping, and adds a finding if it isn't. */
-bool reader_is_mapping(struct spec_findings *findings, const struct yaml_node *node);
+bool reader_expect_mapping(struct spec_findings *findings, const struct yaml_node *node);
 
 /* Adds the finding "KEY: WHY" for each of `keys`, which end with NULL, that the mapping has. */
 void reader_refuse_keys(const struct service_reader *s, const struct yaml_node *mapping,

@@ -267,7 +267,7 @@ static void read_sets(struct record_reader *r) {
                    "service has %u",
                    count);
     }
-    if (sets != NULL && reader_is_mapping(r->s->findings, sets)) {
+    if (sets != NULL && reader_expect_mapping(r->s->findings, sets)) {
         struct region_value values[REGION_MAX];
         for (uint32_t i = 0, given = reader_by_region(r->s, sets, values); i < given; i++) {
             read_set(r, values[i].region, values[i].node);
@@ -442,7 +442,7 @@ void read_record(const struct service_reader *s, uint32_t zone, const struct yam
     r.node = node;
     r.record.zone = zone;
     struct record_text text = {0};
-    if (!read_name(&r) || !reader_is_mapping(s->findings, node) ||
+    if (!read_name(&r) || !reader_expect_mapping(s->findings, node) ||
         !value_table_read(&spec_record_keys, node, node, &text, s->findings)) {
         return;
     }
@@ -460,7 +460,8 @@ void read_record(const struct service_reader *s, uint32_t zone, const struct yam
     r.record.ttl_s = r.record.kind == RECORD_ALIAS ? 0 : (uint32_t)(text.ttl_ms / 1000);
     check_ttl(&r, &text);
     struct region_value list[REGION_MAX];
-    uint32_t count = reader_is_mapping(s->findings, values) ? reader_by_region(s, values, list) : 0;
+    uint32_t count =
+        reader_expect_mapping(s->findings, values) ? reader_by_region(s, values, list) : 0;
     for (uint32_t i = 0; i < count; i++) {
         if (r.record.kind == RECORD_ALIAS) {
             read_alias(&r, list[i].region, list[i].node);

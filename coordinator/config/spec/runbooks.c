@@ -157,7 +157,7 @@ static void read_input(struct spec_findings *findings, const struct yaml_node *n
 
 static void read_inputs(const struct service_reader *s, const struct yaml_node *node,
                         struct spec_runbook *runbook) {
-    if (node == NULL || !reader_is_mapping(s->findings, node)) {
+    if (node == NULL || !reader_expect_mapping(s->findings, node)) {
         return;
     }
     for (const struct yaml_node *input = node->first; input != NULL; input = input->next) {
@@ -495,7 +495,7 @@ void read_runbooks(const struct service_reader *s, const struct yaml_node *node)
                    "before_switch: '%.64s' is not among the `runbooks` of %.64s", name,
                    s->service->name);
     }
-    if (yaml_is_none(node) || !reader_is_mapping(s->findings, node)) {
+    if (yaml_is_none(node) || !reader_expect_mapping(s->findings, node)) {
         return;
     }
     for (const struct yaml_node *runbook = node->first; runbook != NULL; runbook = runbook->next) {

@@ -265,7 +265,7 @@ static void read_service(struct spec_reader *reader, const struct yaml_node *nod
 }
 
 static void read_services(struct spec_reader *reader, const struct yaml_node *node) {
-    if (yaml_is_null(node) || !reader_is_mapping(reader->findings, node)) {
+    if (yaml_is_null(node) || !reader_expect_mapping(reader->findings, node)) {
         return;
     }
     for (const struct yaml_node *service = node->first; service != NULL; service = service->next) {

@@ -45,7 +45,7 @@ struct reading {
 static bool is_judged(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool goes_on = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
-    return execution->is_ruled && (goes_on || move_may_be_replaced(service));
+    return service->adopted && execution->is_ruled && (goes_on || move_may_be_replaced(service));
 }
 
 bool rule_is_needed(const struct state *state, uint32_t service) {

@@ -61,7 +61,7 @@ static enum error_code read_number(const struct xml_document *xml, const struct 
                                    const char *key, uint32_t *ret, struct error *error) {
     uint64_t number;
     if (!text_to_u64(xml_child_text_or_empty(xml, node, key), 0, INT64_MAX, &number)) {
-        return scaler_lacks_number(key, error);
+        return scaler_report_missing_number(key, error);
     }
     *ret = driver_count((int64_t)number);
     return ERROR_OK;

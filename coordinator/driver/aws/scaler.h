@@ -105,7 +105,7 @@ bool scaler_would_count_early(const struct scaler_reading *reading);
 /* Sets and returns ERROR_PROTOCOL for an answer that lacks the number `key`, such as a desired
  * count. A missing number must not count as 0, because a change computed from that 0 could stop
  * running copies. */
-enum error_code scaler_lacks_number(const char *key, struct error *error);
+enum error_code scaler_report_missing_number(const char *key, struct error *error);
 
 struct driver *scaler_create(const struct scaler_kind *kind,
                              const struct capacity_options *options);

@@ -34,6 +34,6 @@ bool scaler_would_count_early(const struct scaler_reading *reading) {
            reading->rehearsed > reading->desired;
 }
 
-enum error_code scaler_lacks_number(const char *key, struct error *error) {
+enum error_code scaler_report_missing_number(const char *key, struct error *error) {
     return error_set(error, ERROR_PROTOCOL, "the answer has no number for %s", key);
 }

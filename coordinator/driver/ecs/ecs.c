@@ -57,7 +57,7 @@ static enum error_code read_number(const json_t *json, const char *key, uint32_t
                                    struct error *error) {
     const json_t *number = json_object_get(json, key);
     if (!json_is_integer(number) || json_integer_value(number) < 0) {
-        return scaler_lacks_number(key, error);
+        return scaler_report_missing_number(key, error);
     }
     *ret = driver_count(json_integer_value(number));
     return ERROR_OK;

@@ -226,7 +226,10 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
     bool may_run = execution_kind_moves(s->execution.kind) && execution_is_moving(&s->execution) &&
                    !move_has_switched(&s->execution);
     bool is_stuck = facts->waiting[service].for_ms >= STEP_LATE_MS;
-    if (stray == NONE_INDEX || !service_is_managed(s) || (may_run && !is_stuck)) {
+    /* An alarm that is open doesn't end merely because a move has begun. */
+    bool is_open = facts->is_paged != NULL &&
+                   facts->is_paged(facts->paged_context, ALARM_STORE_WRITABLE, s->name);
+    if (stray == NONE_INDEX || !service_is_managed(s) || (may_run && !is_stuck && !is_open)) {
         return false;
     }
     const char *other = document_region_name(state, stray);

@@ -194,6 +194,14 @@ static void note_level4_move(struct judged_pace *pace, const struct state *state
     }
 }
 
+static bool has_written_latch(const struct execution *execution) {
+    bool has = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        has = has || (step_is_latch(&execution->steps[i]) && execution->steps[i].attempts > 0);
+    }
+    return has;
+}
+
 /* From feature level 5 on, an automatic move counts, and starts `cooldown`, when it moves the
  * users.
  */
@@ -201,6 +209,7 @@ void judge_pace_arrival(struct sim *sim, const struct state *state, uint32_t s) 
     struct judged_pace *pace = &sim->judged->services[s].pace;
     pace->arrived_us = sim->now_us;
     pace->has_answered = pace->may_be_fruitless = false;
+    pace->is_by_latch = has_written_latch(&state->services[s].execution);
     if (!pace->is_ruled) {
         return;
     }
@@ -218,12 +227,12 @@ void judge_pace_arrival(struct sim *sim, const struct state *state, uint32_t s) 
 void judge_pace_answer(struct sim *sim, const struct state *state, uint32_t s) {
     struct judged_pace *pace = &sim->judged->services[s].pace;
     const struct execution *execution = &state->services[s].execution;
-    uint64_t seen_us = 2 * truth_notice_us(sim, state, s);
+    bool is_by_latch = pace->is_by_latch || has_written_latch(execution);
+    uint64_t seen_us =
+        2 * truth_notice_us(sim, state, s) + (is_by_latch ? LATCH_FOLLOWS_MS * SIM_MS : 0);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        if (step_is_latch(step) && step->attempts > 0) {
-            seen_us += LATCH_FOLLOWS_MS * SIM_MS;
-        } else if (step->kind == STEP_DNS && step->phase == STEP_ACCEPTED) {
+        if (!step_is_latch(step) && step->kind == STEP_DNS && step->phase == STEP_ACCEPTED) {
             pace->arrived_us = sim->now_us;
         }
     }

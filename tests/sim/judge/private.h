@@ -164,6 +164,7 @@ struct judged_pace {
     bool is_exempt;           /* it, or the move that it replaces, was decided beyond the bounds */
     bool was_exempt;          /* likewise, the last move that moved the users */
     uint64_t arrived_us;      /* when the users last moved */
+    bool is_by_latch;         /* the latch has moved them, so they needed longer to arrive */
     bool has_answered; /* their region has been voted alive since, and a leader has seen it */
 };
 

@@ -1,4 +1,5 @@
 /* RECOVER: what the new group keeps of a copy, and what it ends. */
+#include "core/rule.h"
 #include "core/recovery.h"
 #include "play.h"
 
@@ -178,6 +179,19 @@ TEST(test_a_copy_of_an_older_level_is_raised_first, ADOPTED) {
     assert_int_equal(group_do(group, command), CORE_NOT_SUPPORTED);
     recover(group);
     assert_int_equal(group->state->feature_level, 4);
+}
+
+TEST(test_the_rule_judges_no_move_of_the_lost_group, PLAY) {
+    static const struct policy_input input;
+    static struct situation situation;
+    struct group *group = play_open(0);
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_true(play_lead(group, 2 * CONFIRM_S));
+    group_service(group)->execution.turn = TURN_TAKEOVER; /* which the recovery lets lapse */
+    recover(group);
+    situation_read(group->state, &input, 0, &situation);
+    assert_int_equal(situation.users, EAST);
+    assert_int_equal(situation.move.mover, MOVER_NONE);
 }
 
 TEST(test_bad_fields_are_refused, PLAY) {

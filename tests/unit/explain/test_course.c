@@ -644,6 +644,28 @@ TEST(test_at_level_4_a_failover_outlasts_its_runbook_and_its_copies, SHOWN) {
 
 /* --- what stays behind --- */
 
+static bool is_store_paged(const void *context, enum alarm alarm, const char *service) {
+    (void)context, (void)service;
+    return alarm == ALARM_STORE_WRITABLE;
+}
+
+TEST(test_the_alarm_about_a_store_does_not_end_because_a_move_begins, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    tell_of_program(RUN_STEP_STARTED);
+    tell_of_program(RUN_STEP_FAILED);
+    group_carry_out(&group);
+    (void)group_run(&group, EVERYBODY, all_up, 60, 1000, NULL);
+    assert_int_equal(group_move(&group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    struct facts facts;
+    uint64_t alarms = 0;
+    look(&facts, LEADER_PLACE);
+    facts.is_paged = is_store_paged;
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), hear, &alarms);
+    assert_int_equal(alarms, ALARM_BIT(ALARM_STORE_WRITABLE));
+}
+
 TEST(test_a_store_that_may_be_writable, SHOWN) {
     open_with(WITH_RUNBOOK);
     begin_failover(east_down);
