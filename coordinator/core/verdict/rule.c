@@ -176,11 +176,7 @@ static void note_copies(const struct judging *j, uint32_t r) {
         notes->due_ms = 0;
     }
     notes->has_answered = notes->due_ms != 0 && (notes->has_answered || region->is_voted_alive);
-    /* The move may have ended before a reading shows that the platform is down. So a platform that
-     * is found down up to `confirm` after the deadline may also have missed the request. */
-    bool missed_request = (is_dead && is_destination(j, r)) ||
-                          (region->is_platform_down && is->now_ms < notes->due_ms + is->confirm_ms);
-    notes->was_dead = notes->due_ms != 0 && (notes->was_dead || missed_request);
+    notes->was_dead = notes->due_ms != 0 && (notes->was_dead || (is_dead && is_destination(j, r)));
 }
 
 /* Remembers for an hour that a cut-over to the region was stopped by a failed step. The failure is
@@ -371,7 +367,7 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     } rows[] = {
         {region->gate, region->gate != REASON_NONE},
         {why_unsteady(j, r), !is_up},
-        {REASON_RETURNED, is_new_try && j->ruling->regions[r].doubted_ms != 0},
+        {REASON_DOUBTED, is_new_try && j->ruling->regions[r].doubted_ms != 0},
         {REASON_FRUITLESS, is_new_try && j->move->mover != MOVER_NONE && is->is_bounded},
         {REASON_NO_DNS, !region->can_get_users && is_new_try && is->was_fruitless},
         /* The remaining rows apply while the users' region still answers: don't disturb its users

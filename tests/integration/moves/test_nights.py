@@ -208,6 +208,19 @@ def test_the_advice_about_errors_stops_no_writer_before_the_copies_are_ready(nig
 # --- the east dies
 
 
+def test_a_region_that_had_errors_is_left_although_the_copies_need_the_promoted_store(night):
+    night.add_store()
+    night.add_copies()
+    night.begin(LEASE, ERRORS)
+    night.hold_copies()
+    night.failing[EAST] = FAILING
+    night.wait_for_copies_step()
+    night.failing[EAST] = 100
+    noctua.wait_until(lambda: WEST in night.store.writable(), 90, "the store is promoted long before ready_within")
+    night.release_copies()
+    night.users.wait_to_get(100, WEST, steady_s=0)
+
+
 def test_users_go_where_the_latch_leads_although_another_standby_is_better(night, tmp_path):
     night.regions.append(EU)
     latch.make_bucket(night.world)

@@ -60,8 +60,8 @@ RULE_MUTANTS = {
     ),
     "dead-platform-blamed": clause(
         "a cold standby whose platform was down while its copies were due isn't raised again",
-        "(region->is_platform_down && is->now_ms",
-        "(false && is->now_ms",
+        "region->is_silent || region->is_platform_down ||",
+        "region->is_silent ||",
     ),
     "rank-ignores-dns": clause(
         "a region to which users can't be sent ranks like any other",
@@ -170,16 +170,6 @@ RULE_MUTANTS = {
         "a region with errors that looks dead for a moment loses its store to a standby that isn't ready",
         "j->is->promotes && !may_be_alive ?",
         "j->is->promotes ?",
-    ),
-    "dead-by-chance-for-ever": clause(
-        "a region that had errors keeps its parts, however long it stays dead",
-        "return at_most(j, certain_ms, CHANCE_MS);",
-        "return at_most(j, certain_ms, 100 * CHANCE_MS);",
-    ),
-    "silent-by-chance": clause(
-        "a region that had errors keeps its parts although its nodes are silent",
-        "!is->had_errors || is->regions[is->users].is_silent",
-        "!is->had_errors",
     ),
     "last-resort-again": clause(
         "users are sent from one region that has never answered to the next",

@@ -533,7 +533,7 @@ TEST(test_after_two_fruitless_cut_overs_a_destination_must_stay_up_for_longer) {
     EXPECT(EAST, PREPARING, DOWN);
     is.suspect_index = 1;
     judge();
-    assert_int_equal(ruling.regions[NORTH].lack, REASON_RETURNED);
+    assert_int_equal(ruling.regions[NORTH].lack, REASON_DOUBTED);
     pass(is.notice_ms);
     EXPECT(NORTH, PREPARING, DOWN);
 }
@@ -591,9 +591,9 @@ TEST(test_a_standby_whose_platform_was_down_is_raised_anew) {
     begin_between_two(MOVER_NOCTUA, STANDING_SICK);
     make_cold(WEST);
     is.is_suspected_of_errors = true;
+    is.regions[WEST].is_platform_down = true;
     judge();
     is.move = (struct move_facts){.mover = MOVER_NONE};
-    is.regions[WEST].is_platform_down = true;
     pass(READY_WITHIN_MS);
     judge();
     assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
