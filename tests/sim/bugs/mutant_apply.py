@@ -1,6 +1,8 @@
-"""One deliberate bug for each check under "What apply checks" in docs/internals/protocol.md.
+"""Deliberate bugs in the checks under "What apply checks" in docs/internals/protocol.md.
 
 The real rule seldom asks for what these checks refuse, so most of the mutants need the random rule (random_rule.h).
+Three checks matter too rarely even then, and have only unit tests (test_rulings.c, test_bounds.c): an undo makes no
+evidence, a person's failover gives way to no automatic one, and no move out of a living region is exempt.
 """
 
 from mutant import CORE, Mutant
@@ -47,10 +49,6 @@ REPLACEMENTS = {
         "a move that no failure began is redirected",
         [EVIDENCE],
         [(MOVE, "(has_evidence || region == move_users_region(s) || region == s->active);", "true;")]),
-    "turn-makes-evidence": mutant(
-        "the undo of a switchover may be redirected",
-        [EVIDENCE],
-        [(TURN, "execution->has_evidence = has_evidence;", "execution->has_evidence = true;")]),
     "turn-after-arrival": mutant(
         "a move is turned although the users have arrived",
         [TURNED],
@@ -80,11 +78,6 @@ REPLACEMENTS = {
         "a move that may have promoted something is ended, and not undone",
         [ENDED],
         [(MOVE, " && !move_would_leave_parts(service);", ";")]),
-    "ordered-failover-gives-way": mutant(
-        "a person's failover gives way to an automatic one",
-        ["an execution is never lost (16)"],
-        [(MOVE, "&&\n               !move_is_persons_failover(execution);", ";")],
-        options=("--random-rule", "--with", "setbacks,latch")),
 }
 
 PERMISSION = {
@@ -117,11 +110,6 @@ BOUNDS_AND_RECORDS = {
         PACE,
         [(BOUNDS, " && !s->was_exempt &&", " &&")],
         options=RANDOM_QUICK),
-    "exempt-while-alive": mutant(
-        "a move out of a living region is exempt from `cooldown` and `max_moves`",
-        PACE,
-        [(BOUNDS, "s->back_ms[s->active] == STEADY_DOWN;", "true;")],
-        options=("--random-rule", "--with", "setbacks,errors")),
     "people-counted": mutant(
         "`max_moves` counts people's moves",
         PACE,

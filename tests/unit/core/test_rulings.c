@@ -312,6 +312,15 @@ TEST(test_a_persons_failover_stands, PLAY) {
     play_assert_waits(group);
 }
 
+TEST(test_a_persons_failover_gives_way_to_no_automatic_one, PLAY) {
+    struct group *group = play_open(0);
+    play_order(group, EXECUTION_FAILOVER, WEST);
+    play_until_sent(group, STEP_DNS);
+    play_next(group);
+    assert_false(move_is_leaving(group_service(group)));
+    assert_true(move_holds_failover(group_service(group), true));
+}
+
 TEST(test_a_switchover_with_a_forced_config_stands, PLAY) {
     struct group *group = play_open(WITH_SET);
     play_order(group, EXECUTION_SWITCHOVER, WEST);
