@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/move.h"
+#include "judge/name_servers.h"
 #include "set/set.h"
 
 #define UPSET_US (30 * SIM_SECOND) /* an election, or a takeover by priority */
@@ -238,6 +240,9 @@ void score_take_sample(struct sim *sim) {
     sample->served = (uint8_t)((sample->regions[sample->users[0]].served +
                                 sample->regions[sample->users[last_zone]].served) /
                                2);
+    sample->is_unconfirmed = execution_is_open(execution) && move_is_leaving(&state->services[0]) &&
+                             sample->users[0] == execution->to && !sample->is_by_latch &&
+                             name_servers_of(sim) != NAME_SERVERS_ANSWER;
     note_parts(sim, sample);
     tell_users(sim, sample);
     tell_alarms(sim, sample);

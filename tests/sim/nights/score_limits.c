@@ -53,7 +53,8 @@ static bool is_in_the_dark(const struct score *score, uint32_t time) {
     uint32_t down = score->samples[time].is_api_down ? time : 0;
     for (uint32_t t = down; t > 0 && t + SAMPLES(2) >= down; t--) {
         const struct sample *sample = &score->samples[t];
-        if (sample->is_api_down && (sample->has_late_change || sample->is_split)) {
+        if (sample->is_api_down &&
+            (sample->has_late_change || sample->is_split || sample->is_unconfirmed)) {
             return true;
         }
         down = sample->is_api_down ? t : down;
