@@ -216,6 +216,12 @@ void score_take_sample(struct sim *sim) {
     if (score.count > 0 && sample[-1].is_api_down != sample->is_api_down) {
         sample->changes |= NIGHT_CHANGE_OF_ALL;
     }
+    /* A run may also miss its time-out between two programs, because nodes have died. */
+    const struct step *run = execution_find_step(execution, STEP_BEFORE_SWITCH);
+    if (run != NULL && run->phase == STEP_UNKNOWN && execution_is_open(execution) &&
+        sample->is_upset) {
+        night->regions[execution->to].has_failed_run = true;
+    }
     sample->has_event = sample->changes != 0;
     night->changes = night->users = 0;
     for (uint32_t z = 0; z < sim->zone_count; z++) {
