@@ -7,8 +7,8 @@
  * its lease, its database primary, and the store that the runbook `before_switch` makes writable. A
  * cut-over is *fruitless* if it ends without moving the users.
  *
- * The simulator (tests/sim) scores this rule by the service that users get. For each clause, it has
- * a mutant (a deliberate bug) that the tests must detect. */
+ * The simulator (tests/sim) scores this rule by the service that users get. Each clause that its
+ * nights can reach has a mutant (a deliberate bug) that the score must detect. */
 #include "core/rule.h"
 
 #include <assert.h>

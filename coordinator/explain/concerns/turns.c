@@ -234,10 +234,19 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
     }
     const char *other = document_region_name(state, stray);
     const char *active = document_region_name(state, s->active);
-    concern_say(concern->text,
-                "before_switch may have left the store writable in %s, and the active region is "
-                "%s. Runbook %s must succeed from %s to %s",
-                other, active, runbook, other, active);
+    if (may_run && !is_stuck) {
+        /* Name no region, because the move's own run makes its destination writable. */
+        concern_say(concern->text,
+                    "before_switch may have left the store writable in two regions. A move to %s "
+                    "is under way",
+                    document_region_name(state, s->execution.to));
+    } else {
+        concern_say(
+            concern->text,
+            "before_switch may have left the store writable in %s, and the active region is "
+            "%s. Runbook %s must succeed from %s to %s",
+            other, active, runbook, other, active);
+    }
     if (s->half_moved && !execution_is_moving(&s->execution)) {
         concern_say(concern->text, "; a move to %s runs it", active);
         advise_move_to_active(facts, service, concern);

@@ -1,23 +1,23 @@
 /* What the judge's files share.
  *
- *   judge.c          states and executions, as each command leaves them; the end
- *   decisions.c  automatic moves
- *   judge_users*.c   what users get (users.h)
- *   overrides.c  what people have forbidden
- *   order.c    steps in their order
- *   pace.c     `cooldown`, `max_moves` and fruitless cut-overs
- *   moves.c    what apply checks of a turn and of records
- *   evidence.c decisions, from what they say they rest on
- *   effects.c  what has happened at the target
- *   set.c      what has happened at the replica set
- *   capacity.c what runs in each region
+ *   judge.c        states and executions, as each command leaves them; the end
+ *   decisions.c    automatic moves
+ *   users*.c       what users get (users.h)
+ *   overrides.c    what people have forbidden
+ *   order.c        steps in their order
+ *   pace.c         `cooldown`, `max_moves` and fruitless cut-overs
+ *   moves.c        what apply checks of a turn and of records
+ *   evidence.c     decisions, from what they say they rest on
+ *   effects.c      what has happened at the target
+ *   set.c          what has happened at the replica set
+ *   capacity.c     what runs in each region
  *   early_raise.c  standbys that are raised at a suspicion
- *   recovery.c  what the judges keep when the group is lost
- *   repairs.c  automatic repairs
+ *   recovery.c     what the judges keep when the group is lost
+ *   repairs.c      automatic repairs
  *   runs.c, slots.c  runs of runbooks, and their schedules
- *   group.c    the log, leaders, answers to people
- *   words.c    what people are told of a move that is held
- *   votes.c    what nodes answer who are asked for their vote
+ *   group.c        the log, leaders, answers to people
+ *   words.c        what people are told of a move that is held
+ *   votes.c        what nodes answer who are asked for their vote
  *   endpoints.c, lease.c  what those who poll were told */
 #ifndef SIM_JUDGE_PRIVATE_H
 #define SIM_JUDGE_PRIVATE_H

@@ -95,6 +95,8 @@ struct sim_night {
     uint64_t changed_us; /* the last event */
     uint64_t
         upset_us; /* when nodes or members last died or came back, or the set elected by itself */
+    uint64_t killed_us;        /* when a region last died with its nodes */
+    uint64_t run_us;           /* when the open move's run began, or 0 */
     bool is_electing_for_move; /* the set has had no primary since a move was open */
     uint64_t told_events;      /* of Noctua's history */
 };

@@ -208,6 +208,7 @@ static void change_health(struct sim *sim, const struct night_event *event) {
                      region->health == HEALTH_LOST ? REGION_KILLED : REGION_SERVICES,
                      sim->now_us + FOR_GOOD_US);
     }
+    sim->night.killed_us = region->health == HEALTH_LOST ? sim->now_us : sim->night.killed_us;
     enum night_health upsetting = sim->set != NULL ? HEALTH_DEAD : HEALTH_LOST;
     if (before >= upsetting || region->health >= upsetting) {
         sim->night.upset_us = sim->now_us;

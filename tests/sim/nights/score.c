@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "core/move.h"
 #include "judge/name_servers.h"
 #include "set/set.h"
 
@@ -187,6 +186,22 @@ static void note_parts(struct sim *sim, const struct sample *sample) {
     }
 }
 
+/* A run has failed too if its time-out has passed between two programs, because nodes have died. */
+static void note_late_run(struct sim *sim, const struct execution *execution) {
+    struct sim_night *night = &sim->night;
+    const struct step *run = execution_find_step(execution, STEP_BEFORE_SWITCH);
+    if (run != NULL && run->phase != STEP_WAITING && !step_is_ended(run->phase)) {
+        night->run_us = night->run_us != 0 ? night->run_us : sim->now_us - SCORE_SAMPLE_US;
+        return;
+    }
+    if (run != NULL && run->phase == STEP_UNKNOWN && night->run_us != 0 &&
+        night->killed_us >= night->run_us &&
+        sim->now_us >= night->run_us + night_runbook_timeout_s(sim) * SIM_SECOND) {
+        night->regions[execution->to].has_failed_run = true;
+    }
+    night->run_us = 0;
+}
+
 void score_take_sample(struct sim *sim) {
     assert(score.count < SCORE_SAMPLE_MAX);
     const struct state *state = world_newest_state(sim);
@@ -216,12 +231,7 @@ void score_take_sample(struct sim *sim) {
     if (score.count > 0 && sample[-1].is_api_down != sample->is_api_down) {
         sample->changes |= NIGHT_CHANGE_OF_ALL;
     }
-    /* A run may also miss its time-out between two programs, because nodes have died. */
-    const struct step *run = execution_find_step(execution, STEP_BEFORE_SWITCH);
-    if (run != NULL && run->phase == STEP_UNKNOWN && execution_is_open(execution) &&
-        sample->is_upset) {
-        night->regions[execution->to].has_failed_run = true;
-    }
+    note_late_run(sim, execution);
     sample->has_event = sample->changes != 0;
     night->changes = night->users = 0;
     for (uint32_t z = 0; z < sim->zone_count; z++) {
@@ -246,8 +256,8 @@ void score_take_sample(struct sim *sim) {
     sample->served = (uint8_t)((sample->regions[sample->users[0]].served +
                                 sample->regions[sample->users[last_zone]].served) /
                                2);
-    sample->is_unconfirmed = execution_is_open(execution) && move_is_leaving(&state->services[0]) &&
-                             sample->users[0] == execution->to && !sample->is_by_latch &&
+    sample->is_unconfirmed = score.count > 1 && sample->users[0] != sample[-2].users[0] &&
+                             night->killed_us + SCORE_SAMPLE_US >= sim->now_us &&
                              name_servers_of(sim) != NAME_SERVERS_ANSWER;
     note_parts(sim, sample);
     tell_users(sim, sample);

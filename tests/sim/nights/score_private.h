@@ -42,8 +42,7 @@ struct sample {
     bool is_upset; /* elections that no move has caused may pause users */
     bool is_api_down;
     bool is_split;        /* the zones name different regions */
-    bool is_unconfirmed;  /* a change has moved users, and neither a reply nor a name server says so
-                           */
+    bool is_unconfirmed;  /* users have moved just as nodes died, and no name server shows it */
     bool is_ordered;      /* the last move is a person's */
     bool has_late_change; /* a change of records has just landed that nobody waited for any more */
     bool is_by_latch;     /* DNS answers by an armed pair */

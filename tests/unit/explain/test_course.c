@@ -644,6 +644,10 @@ TEST(test_at_level_4_a_failover_outlasts_its_runbook_and_its_copies, SHOWN) {
 
 /* --- what stays behind --- */
 
+static void copy_concern(void *context, const struct concern *concern) {
+    *(struct concern *)context = *concern;
+}
+
 static bool is_store_paged(const void *context, enum alarm alarm, const char *service) {
     (void)context, (void)service;
     return alarm == ALARM_STORE_WRITABLE;
@@ -664,6 +668,10 @@ TEST(test_the_alarm_about_a_store_does_not_end_because_a_move_begins, SHOWN) {
     facts.is_paged = is_store_paged;
     concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), hear, &alarms);
     assert_int_equal(alarms, ALARM_BIT(ALARM_STORE_WRITABLE));
+    struct concern concern;
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), copy_concern, &concern);
+    assert_string_equal(concern.text, "before_switch may have left the store writable in two "
+                                      "regions. A move to us-east-1 is under way");
 }
 
 TEST(test_a_store_that_may_be_writable, SHOWN) {
