@@ -197,4 +197,7 @@ void log_write(enum log_event event, const struct log_field *fields, size_t fiel
         log_write_plain(line.data, line.size_bytes);
     }
     buffer_finish(&line);
+    if (catalogue[event].level >= LOG_LEVEL_WARNING) {
+        log_await_file();
+    }
 }

@@ -3,9 +3,10 @@
  * lines go into a queue, which a separate thread writes out. A line that doesn't fit into the
  * queue is dropped and counted.
  *
- * A regular file has no reader, but its disk may hang. The caller waits for the thread there, so
- * that the file has each line even if the process is killed right afterwards. If the wait lasts
- * too long, nobody waits any more until the thread has caught up.
+ * A regular file has no reader, but its disk may hang. After a warning or an error, the caller waits
+ * for the thread there, so that the file has the line even if the process is killed right
+ * afterwards. If the wait lasts too long, nobody waits any more until the thread has caught up.
+ * Waiting for every line would cost a third of the commits a second.
  *
  * The functions are declared in base/log.h. */
 #include <errno.h>
@@ -55,11 +56,11 @@ static void write_whole(const char *bytes, size_t size_bytes) {
     }
 }
 
-/* One write for each line, so that the lines of processes that share a pipe don't mix. */
+/* A pipe gets one write for each line, so that the lines of processes that share it don't mix. */
 static void write_batch(struct batch *batch) {
     for (size_t at = 0; at < batch->size_bytes;) {
         const char *line = batch->bytes + at;
-        const char *end = memchr(line, '\n', batch->size_bytes - at);
+        const char *end = queue.is_file ? NULL : memchr(line, '\n', batch->size_bytes - at);
         size_t size_bytes = end == NULL ? batch->size_bytes - at : (size_t)(end - line) + 1;
         write_whole(line, size_bytes);
         at += size_bytes;
@@ -148,15 +149,20 @@ void log_write_plain(const char *lines, size_t size_bytes) {
         memcpy(batch->bytes + batch->size_bytes, lines, size_bytes);
         batch->size_bytes += size_bytes;
         (void)pthread_cond_broadcast(&queue.changed);
-        if (queue.is_file && !queue.is_behind) {
-            queue.is_behind = !wait_until_written(FILE_WAIT_MS);
-        }
     }
     (void)pthread_mutex_unlock(&queue.mutex);
     if (batch == NULL) {
         ssize_t written = write(STDERR_FILENO, lines, size_bytes);
         (void)written; /* an error can't be reported, because the log itself has failed */
     }
+}
+
+void log_await_file(void) {
+    (void)pthread_mutex_lock(&queue.mutex);
+    if (queue.is_file && !queue.is_behind) {
+        queue.is_behind = !wait_until_written(FILE_WAIT_MS);
+    }
+    (void)pthread_mutex_unlock(&queue.mutex);
 }
 
 uint64_t log_dropped_count(void) {

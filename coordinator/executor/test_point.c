@@ -8,6 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/log.h"
+
 struct setting {
     char name[64];
     char action[16];
@@ -42,6 +44,7 @@ void test_point(const char *name) {
         return;
     }
     seen = 0;
+    log_flush(); /* the tests read what the node did last */
     (void)raise(strcmp(setting.action, "stop") == 0 ? SIGSTOP : SIGKILL);
 }
 

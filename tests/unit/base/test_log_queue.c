@@ -3,6 +3,7 @@
 #include "base_test.h"
 
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -99,4 +100,29 @@ TEST(test_the_process_ends_though_nobody_reads) {
     assert_true(read_dropped(told[0]) > 0);
     assert_ends_well(pid, told[0]);
     (void)close(ends[0]);
+}
+
+TEST(test_a_file_has_all_lines_up_to_an_error_when_the_process_is_killed) {
+    FILE *file = tmpfile();
+    (void)fflush(NULL);
+    pid_t pid = fork();
+    assert_true(pid >= 0);
+    if (pid == 0) {
+        (void)dup2(fileno(file), STDERR_FILENO);
+        log_never_block();
+        for (uint64_t i = 0; i < 100; i++) {
+            LOG_EVENT(NODE_STARTED, LOG_U64("number", i));
+        }
+        LOG_EVENT(TARGET_FOREIGN, LOG_U64("number", 100));
+        (void)raise(SIGKILL);
+    }
+    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    rewind(file);
+    char line[256];
+    uint64_t count = 0;
+    while (fgets(line, sizeof line, file) != NULL) {
+        assert_int_equal(strtoull(strrchr(line, '=') + 1, NULL, 10), count++);
+    }
+    assert_int_equal(count, 101);
+    (void)fclose(file);
 }

@@ -54,10 +54,13 @@ void log_write_plain(const char *lines, size_t size_bytes);
 
 /* A daemon calls log_never_block once at its start. From then on, logging never waits for the
  * reader of standard error. Up to LOG_QUEUE_BYTES of lines are queued for a slow reader; further
- * lines are dropped and counted. For a file on a stalled disk, logging waits once, for 250 ms. */
+ * lines are dropped and counted. */
 #define LOG_QUEUE_BYTES (1 << 20)
 void log_never_block(void);
 uint64_t log_dropped_count(void);
+/* If standard error is a file, waits until the queued lines are in it. log_write does so after each
+ * warning and error. On a stalled disk, the function waits only once, for 250 ms. */
+void log_await_file(void);
 /* Waits up to a second until the queued lines are written. Call it before _exit(2); exit(3)
  * calls it automatically. */
 void log_flush(void);
