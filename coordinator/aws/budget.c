@@ -16,8 +16,9 @@ struct aws_bucket {
     uint64_t full_ms;
 };
 
-/* Returns the quota's bucket, or adds a full bucket if there is none. The search also frees each
- * full bucket that it visits, because a full bucket can be created again when it is needed. */
+/* Returns the token bucket for the quota's API, account and region, or adds a full bucket if there
+ * is none. The search also frees each full bucket that it visits, because a full bucket can be
+ * created again when it is needed. */
 static struct aws_bucket *find_bucket(struct aws_budget *budget, const struct aws_quota *quota,
                                       uint64_t now_ms) {
     char account[AWS_ACCOUNT_SIZE];

@@ -29,7 +29,7 @@ static uint64_t read_number(const struct xml_document *reply, const struct xml_n
     return number;
 }
 
-/* --- how long the state ALARM outlasts its cause --- */
+/* --- how long an alarm stays in ALARM after its cause has ended --- */
 
 /* Returns N - M for an alarm that fires when M of its last N data points are bad. Such an alarm can
  * stay in ALARM until N - M + 1 good points have arrived. `all_name` and `needed_name` are the XML
@@ -81,7 +81,7 @@ static uint64_t log_hold_s(const struct xml_document *reply, const struct xml_no
            rate_s * spare_points(reply, alarm, "QueryResultsToEvaluate", "QueryResultsToAlarm");
 }
 
-/* --- the other doubts --- */
+/* --- other reasons to distrust an alarm's state --- */
 
 static bool triggers_scaling(const struct xml_document *reply, const struct xml_node *action) {
     while (action != NULL && strstr(xml_text(reply, action), ":scalingPolicy:") == NULL) {

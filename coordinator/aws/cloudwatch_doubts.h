@@ -6,8 +6,9 @@
 #include "aws/xml_document.h"
 #include "config/sources.h"
 
-/* Returns the reasons to distrust the alarm's state, and how long the state ALARM can outlast its
- * cause. `reply` is a reply to DescribeAlarms, and `alarm` is the element of one alarm in it. */
+/* Returns the reasons to distrust the alarm's state, and how long the alarm can stay in the state
+ * ALARM after its cause has ended. `reply` is a reply to DescribeAlarms, and `alarm` is the element
+ * of one alarm in it. */
 struct source_doubts cloudwatch_find_doubts(const struct xml_document *reply,
                                             const struct xml_node *alarm);
 

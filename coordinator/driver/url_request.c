@@ -131,9 +131,9 @@ static bool is_of_host(const char *url, const char *host) {
 
 /* --- trying the addresses of one family --- */
 
-/* Selects the address on line `position` of the current family's destination, and stores it in
- * request->address, with brackets if it is IPv6. Returns false if that line is missing or isn't an
- * address of the current family. */
+/* Selects the address on line `position` of the address list for the current address family (IPv4
+ * or IPv6), and stores it in request->address, with brackets if it is IPv6. Returns false if that
+ * line is missing or isn't an address of the current family. */
 static bool choose_address(struct url_request *request, uint16_t position) {
     const char *line = request->destinations[request->family];
     bool is_ipv6 = request->family == URL_IPV6;
@@ -232,8 +232,8 @@ static void try_family(struct url_request *request, enum url_family family) {
         request->needs_every_address = request->effort != URL_ANY_ADDRESS;
         call(request, request->url.url);
     } else if (destination[0] == '\0' || is_address(destination)) {
-        /* Skip this family. The destination can be an address of the other family if the URL's host
-         * is an IP address. */
+        /* Skip this address family (IPv4 or IPv6). `destination` can be an address of the other
+         * family if the URL's host is an IP address. */
         end_family(request, (struct url_finding){.outcome = URL_NOT_TRIED});
     } else {
         request->query = name_query_resolve(

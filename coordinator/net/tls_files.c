@@ -25,8 +25,8 @@ static bool join(char path[PATH_MAX], const char *directory, const char *name) {
     return length > 0 && length < PATH_MAX;
 }
 
-/* Returns false only if the file is known not to exist. After any other error it returns true, so
- * that the caller tries to read the file and reports the real cause. */
+/* Returns false only if the file is known not to exist. After any other error of stat, returns
+ * true, so that the caller tries to read the file and reports the real cause. */
 static bool is_present(const char *directory, const char *name) {
     char path[PATH_MAX];
     struct stat status;

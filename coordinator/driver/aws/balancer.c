@@ -1,5 +1,5 @@
-/* Asks Elastic Load Balancing about the health of a capacity's copies, and counts the healthy ones
- * (balancer.h). */
+/* Asks Elastic Load Balancing about the health of a service's copies (ECS tasks or EC2 instances),
+ * and counts the healthy ones (balancer.h). */
 #include "balancer.h"
 
 #include <assert.h>
@@ -11,7 +11,8 @@
 #include "aws/text.h"
 #include "aws/xml_document.h"
 
-/* Each of the two APIs allows 10 requests a second by default. */
+/* The node's own rate limit for each of the two Elastic Load Balancing APIs. By default, AWS allows
+ * 10 requests a second for each. */
 #define REQUESTS_PER_S 7
 
 /* The names of actions, parameters and XML elements that differ between the API for target groups
@@ -44,7 +45,8 @@ static const struct dialect classic = {
     .healthy = "InService",
 };
 
-/* Returns the API dialect of the first balancer whose answer hasn't been read yet. */
+/* Returns which API to use (target groups or Classic) for the first balancer whose health report
+ * hasn't been read yet. */
 static const struct dialect *next_dialect(const struct balancers *balancers) {
     assert(balancers->answer_count < balancers->count);
     const char *name = balancers->all[balancers->answer_count].name;
@@ -127,8 +129,9 @@ static struct balanced_instance *find_instance(struct balancers *balancers, cons
     return NULL;
 }
 
-/* Counts the healthy and unhealthy targets in one balancer's answer, and advances to the next
- * balancer. `item` is the first target in the answer. Draining targets aren't counted. */
+/* Counts the healthy and unhealthy targets (registered tasks or instances) in one load balancer's
+ * answer, and advances to the next balancer. `item` is the first target in the answer. Draining
+ * targets aren't counted. */
 static void read_targets(const struct xml_document *xml, const struct xml_node *item,
                          struct balancers *balancers) {
     const struct dialect *dialect = next_dialect(balancers);
@@ -195,8 +198,8 @@ static uint32_t lesser(uint32_t a, uint32_t b) {
     return a < b ? a : b;
 }
 
-/* Adds up the weights of the instances that are healthy in all of the balancers in the bit mask
- * `used`. */
+/* Adds up the Auto Scaling weights (capacity units) of the instances that are healthy in all of the
+ * balancers in the bit mask `used`. */
 static uint32_t count_instances(const struct balancers *balancers, uint32_t used) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < balancers->instance_count; i++) {
@@ -215,8 +218,9 @@ static uint32_t count_tasks(const struct balancer *balancer, uint32_t running) {
     return lesser(balancer->healthy, running - lesser(running, balancer->unhealthy));
 }
 
-/* Returns how many of the `running` copies are healthy in every balancer that is in use. Of the two
- * target groups of a blue/green deployment, the group with more healthy tasks counts. */
+/* Returns how many of the `running` copies (tasks or instances) are healthy in every balancer that
+ * is in use. Of the two target groups of a blue/green deployment, the group with more healthy tasks
+ * counts. */
 static uint32_t count_healthy(const struct balancers *balancers, uint32_t running) {
     uint32_t used = 0;
     uint32_t tasks = running;
@@ -253,14 +257,15 @@ void balancers_judge(const struct balancers *balancers, bool rehearses,
     copies->ready = !has_count ? 0 : count_healthy(balancers, running);
     assert(copies->ready <= running);
     copies->unconfirmed = running - copies->ready;
-    /* If the balancers can't provide a count, report the capacity as stuck once the platform runs
-     * all requested copies. A failover then stops waiting for a confirmation that won't come. */
+    /* If the load balancers can't say how many copies (tasks or instances) are healthy, report the
+     * scale-up as stuck once all requested copies run. A failover then stops waiting for a health
+     * report that won't come. */
     copies->is_stuck = copies->is_stuck || (copies->lacks_ready && running >= copies->asked);
     if (!has_count && rehearses) {
         driver_caution(seen, "no copy would count as ready, so a switchover would stop: %s",
                        trouble);
     } else if (copies->obstacle[0] != '\0') {
-        return; /* keep the existing obstacle: why copies don't start is more important */
+        return; /* keep the more important message, which says why tasks or instances don't start */
     } else if (!has_count) {
         (void)TEXT_COPY(copies->obstacle, trouble);
     } else if (copies->ready < lesser(running, copies->asked)) {

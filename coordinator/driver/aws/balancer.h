@@ -1,6 +1,6 @@
-/* Counts the copies of an ECS service or Auto Scaling group that its load balancers report as
- * healthy, for `ready_by: load_balancer`. A "balancer" here is a target group or a Classic Load
- * Balancer.
+/* Counts the copies (tasks or instances) of an ECS service or Auto Scaling group that its load
+ * balancers report as healthy, for `ready_by: load_balancer`. A "balancer" here is a target group
+ * or a Classic Load Balancer.
  *
  * While ecs.c and autoscaling.c parse AWS's answers, they add the balancers that they find, and
  * autoscaling.c also adds the group's instances. scaler.c then sends one request for each balancer.
@@ -11,7 +11,7 @@
 
 #include "scaler.h"
 
-#define BALANCER_MAX 10            /* balancers of one capacity */
+#define BALANCER_MAX 10            /* balancers of one ECS service or Auto Scaling group */
 #define BALANCED_INSTANCE_MAX 2000 /* instances of one Auto Scaling group */
 
 struct balancer {
@@ -32,13 +32,13 @@ struct balanced_instance {
     uint32_t healthy_in; /* a bit for each balancer that calls the instance healthy */
 };
 
-/* The balancers of one capacity, and their answers so far. A zeroed struct is empty and ready for
- * use. */
+/* The load balancers of one ECS service or Auto Scaling group, and their health reports so far. A
+ * zeroed struct is empty and ready for use. */
 struct balancers {
     uint32_t count, answer_count, instance_count;
     struct balancer all[BALANCER_MAX];
     char reason[128];  /* AWS's reason why a target isn't healthy, or "" */
-    char trouble[256]; /* why the healthy copies can't be counted, or "" */
+    char trouble[256]; /* why the healthy tasks or instances can't be counted, or "" */
     struct balanced_instance instances[BALANCED_INSTANCE_MAX];
 };
 
@@ -47,7 +47,8 @@ struct balancers {
 void balancers_add(struct balancers *balancers, const char *name, bool is_alternate);
 void balancers_add_instance(struct balancers *balancers, const char *id, uint32_t weight);
 
-/* Writes the request for the next balancer. Returns false if there is nothing left to ask. */
+/* Writes the request that asks the next load balancer for the health of its targets. Returns false
+ * if all have answered, or if `trouble` is set. */
 bool balancers_ask(const struct balancers *balancers, struct scaler_request *request);
 /* Parses the answer to the request that balancers_ask wrote last. */
 enum error_code balancers_hear(struct balancers *balancers, const char *body, size_t size_bytes,
@@ -55,11 +56,11 @@ enum error_code balancers_hear(struct balancers *balancers, const char *body, si
 /* Records that the request from balancers_ask has failed. No further balancer is asked. */
 void balancers_fail(struct balancers *balancers, const struct error *error);
 
-/* Replaces the platform's count of ready copies in `seen` with the number of copies that the
- * balancers report as healthy. If the balancers can't provide that number, no copy counts as ready,
- * and the reason is stored as the obstacle unless there already is one. In a rehearsal
- * (`rehearses`), the reason is only added as a caution, because it wouldn't keep copies from
- * starting. */
+/* Replaces ECS's or Auto Scaling's count of ready copies (tasks or instances) in `seen` with the
+ * number of copies that the balancers report as healthy. If the balancers can't provide that
+ * number, no copy counts as ready, and the reason is stored in seen->copies.obstacle unless that is
+ * already set. In a dry run (`rehearses`), the reason is only added to the warnings in
+ * seen->caution, because the problem wouldn't keep copies from starting. */
 void balancers_judge(const struct balancers *balancers, bool rehearses, struct capacity_seen *seen);
 
 #endif

@@ -1,4 +1,4 @@
-/* The queue in which requests wait for the account's quota (queue.h). */
+/* The queue in which requests to AWS wait until the account's rate limit allows them (queue.h). */
 #include "queue.h"
 
 #include <assert.h>
@@ -23,9 +23,10 @@ struct request_queue {
     void *context;
 };
 
-/* Sends each waiting request that the quota now allows, or whose deadline has passed. All queues of
- * a budget share one list, so this also sends other queues' requests. The timer is restarted only
- * if a request of this timer's own queue is still waiting. */
+/* Sends each waiting request that the AWS rate limit now allows, or whose deadline has passed. Each
+ * driver has its own queue, but all queues that use the same rate limiter (`budget`) share one list
+ * of waiting requests. So this function also sends other queues' requests. The timer is restarted
+ * only if a request of this timer's own queue is still waiting. */
 static void send_allowed(uv_timer_t *timer) {
     struct request_queue *queue = timer->data;
     uint64_t now_ms = clock_boottime_ms(queue->clock);
@@ -111,9 +112,10 @@ static void note_moving(struct request_queue *queue, const char *region) {
     entry->moved_ms = clock_boottime_ms(queue->clock);
 }
 
-/* Records the progress in this queue, and also in each other queue that has a request waiting for
- * the same API in the same region. Queues that wait only for other APIs are skipped, because this
- * success doesn't show that those APIs work. */
+/* Records the time of the success, as a sign that waiting requests are advancing. The time goes
+ * into this queue, and also into each other queue that has a request waiting for the same API in
+ * the same region. Queues that wait only for other APIs are skipped, because this success doesn't
+ * show that those APIs work. */
 void request_queue_note_success(struct request_queue *queue, const struct queued_request *request) {
     const struct aws_quota *quota = &request->quota;
     if (!request->has_waited || queue->budget == NULL) {

@@ -1,4 +1,5 @@
-/* The pure functions of scaler.h, which draw conclusions from the numbers that AWS has reported. */
+/* The pure functions of scaler.h, which interpret the minimum, desired and maximum counts of tasks
+ * or instances that AWS has reported. */
 #include "scaler.h"
 
 static uint32_t greater(uint32_t a, uint32_t b) {
@@ -19,8 +20,8 @@ bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim 
     } else if (has_floor && (reading->floor < number || reading->desired < number)) {
         ret->floor = greater(reading->floor, number);
         /* Whenever the minimum (`floor`) or the maximum (`ceiling`) is written, AWS removes the
-         * copies above the maximum. So raise the maximum too, if it is below the desired count or
-         * the new minimum. */
+         * tasks or instances above the maximum. So raise the maximum too, if it is below the
+         * desired count or the new minimum. */
         uint32_t most = greater(reading->desired, ret->floor);
         ret->ceiling = reading->ceiling < most ? most : NONE_INDEX;
     } else if (!has_floor && reading->desired < number) {

@@ -24,7 +24,8 @@ static bool owns(const json_t *entry, const char *field) {
 
 /* --- other pods serve the users --- */
 
-/* Whether `manager` has scaled the object to zero. */
+/* Whether the field manager `manager` (a controller's name in managedFields) has scaled the
+ * Kubernetes object to zero replicas. */
 static bool is_emptied_by(const json_t *object, const char *manager) {
     size_t i;
     const json_t *entry;
@@ -90,10 +91,11 @@ static void check_template_users(const json_t *object, const json_t *list,
     }
 }
 
-/* --- another controller undoes the raise --- */
+/* --- another controller undoes the scale-up --- */
 
-/* Warns if a controller owns `json`, which is the workload or its autoscaler. Flagger causes no
- * warning, because it rewrites its objects (NAME-primary) only when it promotes a release. */
+/* Warns if a controller owns `json`, which is the workload or its autoscaler, because that
+ * controller may undo Noctua's scale-up. Flagger causes no warning, because it rewrites its objects
+ * (NAME-primary) only when it promotes a release. */
 static void check_owner(const json_t *json, const char *what, struct capacity_seen *seen) {
     const json_t *owner = find_controller(json);
     const char *kind = json_member_text(owner, "kind");
@@ -122,8 +124,8 @@ static const char *find_tool(const json_t *entry) {
     return text_equal(manager, "kustomize-controller") ? "Flux" : NULL;
 }
 
-/* Whether the manifest from which a tool manages the object `json` sets `field` ("f:NAME"). `entry`
- * is the tool's entry in the object's managedFields.
+/* Whether the manifest from which Argo CD or Flux manages the object `json` sets `field`
+ * ("f:NAME"). `entry` is the tool's entry in the object's managedFields.
  *
  * After a server-side apply, the entry owns exactly the fields of the manifest. After a client-side
  * apply, ownership is misleading: the entry also owns fields that only got a default value, and
@@ -156,7 +158,7 @@ static void check_manifest(const json_t *json, const char *field, struct capacit
     }
 }
 
-/* --- new pods count too early --- */
+/* --- new pods count as ready too early --- */
 
 /* Whether the container seems to serve users: it declares a port whose name doesn't suggest metrics
  * or health checks. */

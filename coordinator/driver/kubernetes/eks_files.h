@@ -12,8 +12,8 @@
 
 struct eks_file;
 
-/* Returns a list of the directory's files, at most `count_max`. A file that can't be read is
- * treated as missing. */
+/* Returns a list of the directory's cached EKS cluster files, at most `count_max`. A file that
+ * can't be read is treated as missing. */
 struct eks_file *eks_files_load(const char *directory, uint32_t count_max);
 void eks_files_destroy(struct eks_file *files);
 /* Looks for the file `path` in the list, and stores the cluster that it describes in *ret_cluster.
@@ -21,7 +21,8 @@ void eks_files_destroy(struct eks_file *files);
  * `name`. */
 bool eks_files_find(const struct eks_file *files, const char *path, const struct eks_name *name,
                     struct eks_cluster *ret_cluster);
-/* Replaces the file in the background, and then calls back. A failure is logged. */
+/* Writes the cluster's address to the cache file `path` on a worker thread, and then calls
+ * on_ended. A failure is logged. */
 void eks_file_store(uv_loop_t *loop, const char *path, const struct eks_cluster *cluster,
                     void (*on_ended)(void *context), void *context);
 

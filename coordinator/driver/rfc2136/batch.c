@@ -1,4 +1,5 @@
-/* Signs the requests of one round trip, and parses and verifies their replies (batch.h). */
+/* Signs the DNS requests that are sent to a server in one round trip, and parses and verifies their
+ * replies (batch.h). */
 #include "batch.h"
 
 #include <assert.h>

@@ -23,7 +23,8 @@ enum rfc2136_probe {
     RFC2136_PROBE_COUNT,
 };
 
-/* Four messages for each record and for the fence, two for the zone's apex, and the probe. */
+/* The most DNS requests in one batch: four for each record and for the fence's TXT record, two for
+ * the zone's apex, and those that diagnose a refusal (enum rfc2136_probe). */
 #define RFC2136_BATCH_MAX (4 * (DRIVER_RECORD_MAX + 1) + 2 + RFC2136_PROBE_COUNT)
 #define RFC2136_REPLY_RECORD_MAX 1024                 /* in one reply */
 #define RFC2136_BATCH_BYTES_MAX ((size_t)1024 * 1024) /* of all replies together */
@@ -35,8 +36,8 @@ enum rfc2136_probe {
 
 struct rfc2136_reply {
     bool has_arrived;
-    /* True if the reply has a valid signature, which also ties it to the request. If false, the
-     * reply may be forged: its codes are then used only to explain a failure, and `records` is
+    /* True if the reply has a valid signature, which also ties the reply to its request. If false,
+     * the reply may be forged: its codes are then used only to explain a failure, and `records` is
      * NULL. */
     bool is_signed;
     bool is_authoritative;
@@ -59,7 +60,7 @@ struct rfc2136_message {
 struct rfc2136_batch {
     struct rfc2136_message messages[RFC2136_BATCH_MAX];
     uint32_t count, written_count, reply_count;
-    bool has_probe; /* the last RFC2136_PROBE_COUNT messages are a probe */
+    bool has_probe; /* the last RFC2136_PROBE_COUNT messages diagnose a refusal */
     size_t reply_bytes;
 };
 
@@ -68,7 +69,8 @@ void *rfc2136_allocated(void *made);
 
 /* Frees the messages, and leaves the batch empty. */
 void rfc2136_batch_finish(struct rfc2136_batch *batch);
-/* Adds a request, which the batch then owns. No request may be added after a probe. */
+/* Adds a request, which the batch then owns. No request may be added after rfc2136_batch_probe has
+ * added its diagnostic requests. */
 void rfc2136_batch_add(struct rfc2136_batch *batch, ldns_pkt *request);
 /* Adds a query, unless the batch has it already. */
 void rfc2136_batch_ask(struct rfc2136_batch *batch, const ldns_rdf *name, ldns_rr_type type);
@@ -76,9 +78,9 @@ void rfc2136_batch_ask(struct rfc2136_batch *batch, const ldns_rdf *name, ldns_r
 const struct rfc2136_message *rfc2136_batch_find(const struct rfc2136_batch *batch,
                                                  const ldns_rdf *name, ldns_rr_type type);
 
-/* If the server has refused a request of the batch, appends the probe's requests (enum
- * rfc2136_probe) and returns true. Returns false if nothing was refused, or if the batch already
- * has a probe. All replies must have arrived. */
+/* If the server has refused a request of the batch, appends the "probe", three requests that
+ * diagnose the refusal (enum rfc2136_probe), and returns true. Returns false if nothing was
+ * refused, or if the batch already has a probe. All replies must have arrived. */
 bool rfc2136_batch_probe(struct rfc2136_batch *batch, const ldns_rdf *zone);
 
 /* Assigns IDs to the requests that weren't written yet, signs them, and appends them to `wire`,
@@ -96,7 +98,7 @@ enum error_code rfc2136_batch_take(struct rfc2136_batch *batch, const struct rfc
 enum rfc2136_outcome {
     /* The next three outcomes require a reply with a valid signature. */
     RFC2136_DONE,      /* the query has an authoritative answer, or the update was applied */
-    RFC2136_MISMATCH,  /* a prerequisite doesn't hold */
+    RFC2136_MISMATCH,  /* a prerequisite of the update doesn't hold */
     RFC2136_MALFORMED, /* the server will never accept this request */
 
     /* The next four outcomes give the cause of a refusal, whether or not the reply is signed. But
@@ -134,9 +136,11 @@ void rfc2136_value_write(const ldns_rr *record, struct buffer *to);
 /* --- update.c --- */
 
 ldns_pkt *rfc2136_update_create(const ldns_rdf *zone);
-/* Adds the prerequisite that the name has, or doesn't have, records of the type. */
+/* Adds to the DNS update the prerequisite that the name has, or doesn't have, records of the
+ * type. */
 void rfc2136_update_require(ldns_pkt *update, const ldns_rdf *name, ldns_rr_type type, bool exists);
-/* Adds the prerequisite that the zone has this set, with exactly these values. */
+/* Adds to the DNS update the prerequisite that the zone has this record set, with exactly these
+ * values. */
 enum error_code rfc2136_update_require_set(ldns_pkt *update, const struct zone_record *set,
                                            struct error *error);
 /* Fills an empty update with the prerequisites and edits that carry out `change`. */

@@ -1,7 +1,8 @@
 /* Writes the `nsupdate` commands with which a person changes a zone's records without Noctua
  * (driver/by_hand.h). The commands send a single update, which changes all records or none, and
- * doesn't touch the fence. Even so, a delayed update from Noctua can't undo the manual change,
- * because Noctua's update requires the records to have their old values. */
+ * doesn't touch the fence (the TXT record that marks Noctua's last move). Even so, a delayed update
+ * from Noctua can't undo the manual change, because Noctua's update requires the records to have
+ * their old values. */
 #include "driver/by_hand.h"
 
 #include <assert.h>

@@ -1,4 +1,5 @@
-/* Looks up a name server, connects to it, and splits what it sends into messages (connection.h). */
+/* Looks up a name server, connects to it, and splits the received bytes into DNS messages
+ * (connection.h). */
 #include "connection.h"
 
 #include <assert.h>

@@ -14,7 +14,7 @@
 #include "reading.h"
 
 enum {
-    CALL_MAX = 1024, /* waiting or under way */
+    CALL_MAX = 1024, /* operations that are waiting or under way */
     /* The most connections that this node opens to one server. PowerDNS accepts 20 connections by
      * default, and the other nodes need some too. */
     CONNECTION_MAX = 8,
@@ -22,7 +22,8 @@ enum {
     READ_TIMEOUT_MS = 15000,
 };
 
-/* In order of priority: waiting calls of an earlier kind are started first. */
+/* The driver's operations: send a change, read the records, test the key's permissions, and list
+ * the zone's name servers. Waiting operations are started in this order. */
 enum call_kind { CALL_SEND, CALL_READ, CALL_TEST, CALL_SERVERS, CALL_KIND_COUNT };
 
 struct call {
@@ -31,7 +32,7 @@ struct call {
     enum call_kind kind;
     struct zone_target target;
     ldns_rdf *zone;
-    uint64_t deadline_ms; /* CLOCK_BOOTTIME; no batch begins after it */
+    uint64_t deadline_ms; /* CLOCK_BOOTTIME; no round trip begins after this time */
     struct rfc2136_key key;
     struct rfc2136_connection *connection; /* NULL while the call waits, and once it is over */
     struct rfc2136_batch batch;
@@ -73,7 +74,8 @@ static uint64_t now_ms(const struct rfc2136 *driver) {
 
 /* --- the end of a call --- */
 
-/* Marks the call as over. Its callback fires in the next run of the queue. */
+/* Marks the operation `call` as finished, and closes its connection. Its callback fires the next
+ * time that run_queue runs. */
 static void end_call(struct call *call, const struct error *error) {
     assert(!call->is_over);
     if (call->connection != NULL) {
@@ -90,7 +92,7 @@ static void end_call(struct call *call, const struct error *error) {
 }
 
 /* Ends the call with `error`, converted to a retryable error. This is for failures such as a broken
- * connection, which don't show that the target itself is invalid. */
+ * connection, which don't show that the zone's settings in the spec are invalid. */
 static void fail_call(struct call *call, const struct error *error) {
     struct error retryable = driver_error_as_retryable(error);
     end_call(call, &retryable);
@@ -181,9 +183,9 @@ static void write_batch(struct call *call) {
     buffer_finish(&wire);
 }
 
-/* Builds and sends the call's next batch, unless the call's deadline has passed. The update of a
- * CALL_SEND or CALL_TEST is sent alone. Servers delay a second reply until TCP has acknowledged the
- * first, so an extra request would cost an extra round trip. */
+/* Builds and sends the DNS requests of the call's next round trip, unless the call's deadline has
+ * passed. The update of a CALL_SEND or CALL_TEST is sent alone. Servers delay a second reply until
+ * TCP has acknowledged the first, so an extra request would cost an extra round trip. */
 static void send_batch(void *context) {
     struct call *call = context;
     if (now_ms(call->owner) >= call->deadline_ms) {
@@ -203,7 +205,8 @@ static void send_batch(void *context) {
     write_batch(call);
 }
 
-/* Ends a call of any kind but CALL_READ, with the outcome of its only request. */
+/* Ends an operation that sends a single DNS request (any kind but CALL_READ), with the outcome that
+ * the server's reply shows. */
 static void take_reply(struct call *call) {
     struct error error = {ERROR_OK, ""};
     call->outcome = rfc2136_judge(&call->batch, &call->batch.messages[0], &call->key,
@@ -230,8 +233,8 @@ static void take_reading(struct call *call) {
 static void on_failure(void *context, const struct error *error) {
     struct call *call = context;
     const struct rfc2136_batch *batch = &call->batch;
-    /* If the server had already refused a request, and the failure only interrupted the probe for
-     * the cause, report the refusal instead of the failure. */
+    /* If the server had already refused a request, and `error` only interrupted the extra requests
+     * that diagnose the refusal (the "probe"), report the refusal instead of `error`. */
     for (uint32_t i = 0; batch->has_probe && i < batch->count; i++) {
         if (rfc2136_is_refusal(&batch->messages[i].reply)) {
             struct error refusal;

@@ -1,5 +1,5 @@
-/* Parses a TSIG key (key.h). The three forms differ mostly in their punctuation, so one reader of
- * words serves all of them:
+/* Parses a TSIG key (key.h). The three file formats differ mostly in their punctuation, so one
+ * tokenizer serves all of them:
  *
  *   key "NAME" { algorithm ALGORITHM; secret "SECRET"; };
  *   key: - id: NAME  algorithm: ALGORITHM  secret: SECRET
@@ -113,7 +113,8 @@ static enum error_code split_settings(const char *text, struct parts *ret, struc
 static enum error_code split(const char *text, struct parts *ret, struct error *error) {
     const char *at = text;
     struct word first = next_word(&at, false);
-    /* keymgr's first line has the whole key in a comment, and some people keep only that line. */
+    /* The first line that Knot's keymgr prints has the whole key in a comment, and some people keep
+     * only that line. */
     if (first.length == 0 && text_starts_with(text, "# hmac-")) {
         return split_line(text + 1, ret, error);
     }

@@ -1,8 +1,8 @@
-/* Says what a reply means, and names the cause of a failure (batch.h).
+/* Interprets a name server's reply, and names the cause of a failure (batch.h).
  *
  * Only a signed reply can be trusted. But a server that rejects the key can't sign its reply, so an
  * unsigned REFUSED or NOTAUTH is still used to tell people the likely cause. Such a reply never
- * ends a step: the executor reads the zone and tries again.
+ * ends a move's DNS step: the executor reads the zone and tries again.
  *
  * The servers reply as follows. "The same" means the same as in the row above.
  *
@@ -25,7 +25,8 @@ static const char *code_name(ldns_pkt_rcode code) {
     return row == NULL ? "an unknown code" : row->name;
 }
 
-/* Returns the reply to the probe's request `part`, or a zeroed reply if the batch has no probe. */
+/* Returns the reply to `part`, one of the three extra requests (the "probe") that diagnose a
+ * refusal. Returns a zeroed reply if the batch has no probe. */
 static const struct rfc2136_reply *probe_reply(const struct rfc2136_batch *batch,
                                                enum rfc2136_probe part) {
     static const struct rfc2136_reply none;
@@ -33,8 +34,8 @@ static const struct rfc2136_reply *probe_reply(const struct rfc2136_batch *batch
                             : &none;
 }
 
-/* Finds the cause of a REFUSED or NOTAUTH reply, with the help of the replies to the batch's
- * probe. */
+/* Finds the cause of a REFUSED or NOTAUTH reply, with the help of the replies to the diagnostic
+ * requests that followed the refusal (enum rfc2136_probe). */
 static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
                                           const struct rfc2136_reply *reply, bool is_update,
                                           const struct rfc2136_key *key, const char *zone,
@@ -48,8 +49,9 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
                   RFC2136_FUDGE_S);
         return RFC2136_BAD_CLOCK;
     }
-    /* PowerDNS doesn't report its time. But if it rejects the probe's normal query, and accepts the
-     * query whose signature tolerates a wrong clock, then a wrong clock is the cause. */
+    /* PowerDNS doesn't report its time. But if PowerDNS rejects the normally signed diagnostic
+     * query, and accepts the one whose signature tolerates a wrong clock, then a wrong clock is the
+     * cause. */
     const struct rfc2136_reply *strict = probe_reply(batch, RFC2136_PROBE_QUERY);
     bool is_rejected = rfc2136_is_refusal(strict) && !strict->is_signed;
     if (reply->signature_error == BADTIME || (is_rejected && probe->is_signed)) {
@@ -97,7 +99,8 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
         return RFC2136_NO_RIGHT;
     }
     /* A server answers a query with REFUSED both if it lacks the zone and if it forbids the query.
-     * Only an update tells the two cases apart, because it gets NOTAUTH if the zone is missing. */
+     * Only an update tells the two cases apart, because an update gets NOTAUTH if the zone is
+     * missing. */
     if (is_update || harmless->code == LDNS_RCODE_NOTAUTH) {
         error_set(error, ERROR_UNAVAILABLE, "it has no zone %s (%s)", zone, code_name(reply->code));
     } else {

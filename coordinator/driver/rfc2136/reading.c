@@ -1,5 +1,5 @@
-/* Builds a reading from the answers of a zone's server, and asks the server to confirm that the
- * reading is current (reading.h). */
+/* Collects the values of a service's DNS records from the answers of the zone's server, and asks
+ * the server to confirm that those values are current (reading.h). */
 #include "reading.h"
 
 #include <assert.h>
@@ -13,21 +13,23 @@
 struct wanted {
     ldns_rdf *name;
     ldns_rr_type type;
-    uint32_t in_use; /* the batch's request that tests whether the name exists; 0 if none */
+    uint32_t in_use; /* index of the request that tests whether the name exists; 0 if none */
 };
 
 struct rfc2136_reader {
     const struct zone_target *target;
     const ldns_rdf *zone;
-    /* The target's records in their order, and then the fence. */
+    /* The DNS records to read: those of `target` in their order, and then the fence (the TXT record
+     * that marks the last move). */
     struct wanted wanted[DRIVER_RECORD_MAX + 1];
     uint32_t wanted_count, failed_passes;
     /* This many requests at the start of the batch must succeed. The later ones only provide advice
-     * for error messages, and the listing. */
+     * for error messages, and the list of record sets that is checked for DNS warnings
+     * (`listing`). */
     uint32_t needed_count;
-    ldns_pkt *confirmation; /* the update that is to be sent next, or NULL */
+    ldns_pkt *confirmation; /* the no-op update that will verify the answers, or NULL */
     bool is_confirming;
-    struct driver_reading reading, earlier; /* of this pass, and of the pass before */
+    struct driver_reading reading, earlier; /* of this attempt, and of the one before */
     struct zone_listing listing;
 };
 
@@ -68,8 +70,8 @@ void rfc2136_reader_destroy(struct rfc2136_reader *reader) {
 
 /* Adds a request for each wanted name that tests whether the name really exists. A query can't
  * distinguish a name's own records from records that a wildcard supplies, but an update's
- * prerequisite can. Most zones don't need this test, so it is added only after a pass has
- * failed. */
+ * prerequisite can. Most zones don't need this test, so it is added only after the server has
+ * refused to confirm the answers of an earlier attempt (`failed_passes`). */
 static void test_names(struct rfc2136_reader *reader, struct rfc2136_batch *batch) {
     for (uint32_t i = 0; i < reader->wanted_count && reader->failed_passes > 0; i++) {
         ldns_pkt *update = rfc2136_update_create(reader->zone);
@@ -80,8 +82,9 @@ static void test_names(struct rfc2136_reader *reader, struct rfc2136_batch *batc
 }
 
 /* Adds queries for other record types at the same names. For a CNAME, an A query shows whether the
- * zone has an A record instead. If the target asks for a listing, further queries find the sets
- * that a move would leave unchanged, and the zone's SOA and NS records. */
+ * zone has an A record instead. If the caller wants a listing of record sets to check for DNS
+ * warnings, further queries find the sets that a move would leave unchanged, and the zone's SOA and
+ * NS records. */
 static void ask_for_neighbours(const struct rfc2136_reader *reader, struct rfc2136_batch *batch) {
     bool lists = reader->target->listing != LISTING_NONE;
     for (uint32_t i = 0; i < reader->target->record_count; i++) {
@@ -192,8 +195,9 @@ static bool take_set(struct rfc2136_reader *reader, const struct rfc2136_batch *
     return true;
 }
 
-/* Stores the fence from the replies in reader->reading. Returns an error if the fence exists but
- * can't be parsed, because the caller must not conclude that there is no fence. */
+/* Takes the fence (the TXT record that marks the last move) from the replies, and stores it in
+ * reader->reading. Returns an error if the fence exists but can't be parsed, because the caller
+ * must not conclude that there is no fence. */
 static enum error_code take_fence(struct rfc2136_reader *reader, const struct rfc2136_batch *batch,
                                   struct error *error) {
     const struct wanted *fence = &reader->wanted[reader->target->record_count];
@@ -271,10 +275,10 @@ static void list_set(struct zone_listing *listing, const struct rfc2136_reply *r
     buffer_finish(&lines);
 }
 
-/* Builds the listing for a survey (driver/zone_survey.h). It covers only the zone's apex and the
- * names of the target's records. Listing the whole zone would need permission for zone transfers,
- * and a query for any other name might return a wildcard's answer, which looks like a real
- * record. */
+/* Builds the list of record sets that is checked for DNS warnings (driver/zone_survey.h). The list
+ * covers only the zone's apex and the names of the service's records. Listing the whole zone would
+ * need permission for zone transfers, and a query for any other name might return a wildcard's
+ * answer, which looks like a real record. */
 static void take_listing(struct rfc2136_reader *reader, const struct rfc2136_batch *batch) {
     static const ldns_rr_type types[] = {LDNS_RR_TYPE_SOA,  LDNS_RR_TYPE_NS,    LDNS_RR_TYPE_A,
                                          LDNS_RR_TYPE_AAAA, LDNS_RR_TYPE_CNAME, LDNS_RR_TYPE_HTTPS};
@@ -300,8 +304,8 @@ static enum error_code take_answers(struct rfc2136_reader *reader,
         }
     }
     reader->earlier = reader->reading;
-    /* A primary server serves a change as soon as it has accepted it, so the reading is always in
-     * sync. */
+    /* A primary server serves a change as soon as it has accepted it, so no change is ever still
+     * propagating. */
     reader->reading = (struct driver_reading){.sync = DRIVER_SYNC_INSYNC};
     reader->confirmation = rfc2136_update_create(reader->zone);
     enum error_code code = take_fence(reader, batch, error);
@@ -314,10 +318,11 @@ static enum error_code take_answers(struct rfc2136_reader *reader,
     return code;
 }
 
-/* Sets the error after the server has confirmed none of the RFC2136_PASS_MAX passes. If the last
- * two passes read different values, the zone keeps changing. Otherwise the server answers queries
- * from other data than it checks updates against. It may be a secondary or have a cache, and its
- * replies don't show which. */
+/* Sets the error after RFC2136_PASS_MAX attempts to read the records, in each of which the server
+ * refused to confirm that its answers were current. If the last two attempts read different values,
+ * the zone keeps changing. Otherwise the server uses one version of the zone to answer queries, and
+ * another to check updates. The server may be a secondary or have a cache, and its replies don't
+ * show which. */
 static enum error_code give_up(const struct rfc2136_reader *reader, struct error *error) {
     const struct driver_reading *last = &reader->reading, *earlier = &reader->earlier;
     const char *zone = reader->target->spec.id;
@@ -379,8 +384,8 @@ static const ldns_rdf *next_server(const struct rfc2136_reply *reply, const ldns
     return next;
 }
 
-/* Stores in `to` the address of the name server `name` that sorts first as text. This keeps the
- * result stable even if the order of addresses rotates from one reply to the next. */
+/* Stores in `to` one address of the name server `name`: the address that sorts first as text. This
+ * keeps the result stable even if the order of addresses rotates from one reply to the next. */
 static void find_address(const struct rfc2136_reply *reply, const ldns_rdf *name, ldns_rr_type type,
                          char to[ZONE_ADDRESS_SIZE]) {
     size_t at = 0;

@@ -1,5 +1,6 @@
-/* Reads a target's fence and records in two round trips. The reader builds the requests and
- * interprets the replies, and the caller does the I/O.
+/* Reads a service's DNS records and its fence (the TXT record that marks the last move) in two
+ * round trips. The reader builds the requests and interprets the replies, and the caller does the
+ * I/O.
  *
  * The first round trip queries the records. Separate queries may see different versions of the
  * zone, a cache, or an outdated secondary server. So the second round trip, the "confirmation", is
@@ -17,12 +18,13 @@
 struct rfc2136_reader;
 
 /* `zone` is the name of the target's zone. Both `target` and `zone` must outlive the reader. Fails
- * with ERROR_INVALID if the name of a record or of the fence is invalid. */
+ * with ERROR_INVALID if the DNS name of a record, or of the fence's TXT record, is invalid. */
 enum error_code rfc2136_reader_create(const struct zone_target *target, const ldns_rdf *zone,
                                       struct rfc2136_reader **ret_reader, struct error *error);
 void rfc2136_reader_destroy(struct rfc2136_reader *reader); /* accepts NULL */
 
-/* Adds the next requests to an empty batch. */
+/* Fills an empty batch with the DNS requests of the next round trip: either the queries for the
+ * records, or the no-op update that confirms their answers. */
 void rfc2136_reader_ask(struct rfc2136_reader *reader, struct rfc2136_batch *batch);
 /* Processes the batch that rfc2136_reader_ask filled, once all its replies have arrived. Sets
  * *ret_reading to NULL if another round trip is needed, and otherwise to the result, which lives as

@@ -92,8 +92,9 @@ static enum error_code replace_sets(ldns_pkt *update, const struct zone_records 
     return code;
 }
 
-/* Sets *ret to a new list that holds the fence's record set, as Noctua writes it. The list is empty
- * if `fence` is NULL. The caller must destroy the list, even after an error. */
+/* Sets *ret to a new list that holds the record set of the fence (the TXT record that marks the
+ * last move), as Noctua writes it. The list is empty if `fence` is NULL. The caller must destroy
+ * the list, even after an error. */
 static enum error_code make_fence(const char *name, const char *fence, struct zone_records **ret,
                                   struct error *error) {
     *ret = zone_records_create();
@@ -103,9 +104,10 @@ static enum error_code make_fence(const char *name, const char *fence, struct zo
     return code;
 }
 
-/* Sets *ret to the record sets of the fence that the change expects to find. They come from
- * change->fence_form, the exact copy from the last read. Without that copy, they are built as
- * Noctua writes a fence. */
+/* Sets *ret to the record sets that the change expects the zone to have for the fence (the TXT
+ * record that marks the last move). The sets come from change->fence_form, an exact copy from the
+ * last read. Without that copy, they are built from change->fence_before in Noctua's usual
+ * format. */
 static enum error_code find_old_fence(const char *name, const struct driver_change *change,
                                       struct zone_records **ret, struct error *error) {
     char fence[DRIVER_FENCE_MAX], form[DRIVER_FENCE_FORM_MAX];
@@ -137,8 +139,8 @@ static enum error_code change_fence(ldns_pkt *update, const char *name_text,
     code = code == ERROR_OK ? find_old_fence(canonical, change, &before, error) : code;
     code = code == ERROR_OK ? make_fence(canonical, change->fence_after, &after, error) : code;
     if (code == ERROR_OK && change->fence_before == NULL) {
-        /* Require that the name has no fence yet, and no CNAME either. A server silently ignores a
-         * new TXT record at a name that has a CNAME. */
+        /* Require that the name has no TXT record (no fence) yet, and no CNAME either. A server
+         * silently ignores a new TXT record at a name that has a CNAME. */
         rfc2136_update_require(update, name, LDNS_RR_TYPE_TXT, false);
         rfc2136_update_require(update, name, LDNS_RR_TYPE_CNAME, false);
     }

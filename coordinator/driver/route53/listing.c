@@ -1,6 +1,6 @@
-/* Converts Route 53's replies to ListResourceRecordSets into the listing that a survey checks
- * (driver/zone_survey.h). Unlike reader.c, this file keeps record sets of every name, type and
- * routing policy. It never fails, but skips any set that it can't parse. */
+/* Converts Route 53's replies to ListResourceRecordSets into the list of record sets that is
+ * checked for DNS warnings (driver/zone_survey.h). Unlike reader.c, this file keeps record sets of
+ * every name, type and routing policy. It never fails, but skips any set that it can't parse. */
 #include <ctype.h>
 #include <string.h>
 
@@ -98,7 +98,8 @@ void route53_listing_take(struct zone_listing *listing, const struct zone_target
     }
     const struct xml_node *set = xml_first_child(document, page->sets);
     for (; set != NULL; set = xml_next(document, set)) {
-        /* Half of the listing is reserved for the names of the target's records. */
+        /* Half of the listing's slots are reserved for record sets that have the same name as a
+         * record that the service moves. */
         if (listing->count < ZONE_LISTING_MAX / 2 ||
             has_record_named(target, xml_child_text_or_empty(document, set, "Name"))) {
             add_set(listing, document, set);

@@ -1,6 +1,7 @@
 /* Checks the names to which a service's aliases and CNAMEs point in each region: first against the
- * zone's listing, and then against a resolver's answers (driver/zone_survey.h). The resolver's
- * answers also show whether the domain is really delegated to this zone. */
+ * record sets that were read from the zone (the "listing"), and then against a resolver's answers
+ * (driver/zone_survey.h). The resolver's answers also show whether the domain is really delegated
+ * to this zone. */
 #include "survey.h"
 
 #include <stdio.h>
@@ -9,9 +10,10 @@
 #include "base/text.h"
 #include "config/alias_zone.h"
 
-/* --- checks against the zone's listing --- */
+/* --- checks against the record sets that were read from the zone --- */
 
-/* Returns true, after adding a finding, if Route 53 would refuse the alias for this region. */
+/* Returns true, after adding a warning, if Route 53 would refuse to point the alias record to its
+ * target in `region`. */
 static bool judge_alias(const struct survey *survey, const struct spec_record *record,
                         uint32_t region) {
     const struct zone_listing *listing = survey->listing;
@@ -71,8 +73,8 @@ static void judge_destination(const struct survey *survey, uint32_t index, uint3
                           "record of its own, which leads to the region",
                           record->name, region_name, target);
     } else if (end.kind == END_NOTHING && !survey->apex->is_private) {
-        /* Private zones are exempt, because another private zone can hold the name even though this
-         * zone has no delegation to it. */
+        /* Don't warn about a missing name in a private zone, because another private zone can hold
+         * the name even though this zone has no delegation to it. */
         name_findings_add(survey->findings, NAME_LEADS_NOWHERE,
                           "%.80s leads nowhere in %s, because the zone has no address for %.80s: "
                           "create that record, or correct the spec",
@@ -110,8 +112,8 @@ void survey_destinations(const struct survey *survey, struct zone_questions *que
 
 /* Given a name that the node's resolver can't find, returns whether users can't find it either.
  * That is true for the name of an AWS endpoint, because AWS publishes those names to everybody. Any
- * other name may exist only in the users' network. It counts as missing only if the zone is public,
- * and the resolver does find the same record's target for another region. */
+ * other name may exist only in the users' network. Such a name counts as missing only if the zone
+ * is public, and the resolver does find the same record's target for another region. */
 static bool is_missing_for_users(const struct zone_apex *apex,
                                  const struct zone_questions *questions,
                                  const struct zone_question *question) {
@@ -125,9 +127,9 @@ static bool is_missing_for_users(const struct zone_apex *apex,
            (knows_another && apex->name[0] != '\0' && !apex->is_private);
 }
 
-/* Whether the question is about an AAAA alias whose targets have no IPv6 address in any region,
- * while the spec also has an A record of the same name. Tools such as external-dns create such
- * aliases. They do no harm, because all users then connect over IPv4. */
+/* Whether the DNS look-up `question` is for an AAAA alias whose targets have no IPv6 address in any
+ * region, while the spec also has an A record of the same name. Tools such as external-dns create
+ * such aliases. They do no harm, because all users then connect over IPv4. */
 static bool is_unused_ipv6(const struct spec_service *service,
                            const struct zone_questions *questions,
                            const struct zone_question *question) {

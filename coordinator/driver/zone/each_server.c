@@ -14,8 +14,8 @@
 /* How long to wait for the other servers after the first answer. That is long enough to resend a
  * query whose datagram was lost (name_query.c). */
 #define GRACE_MS 2200
-/* After a server has failed to answer within GRACE_MS, later queries don't wait for it for this
- * long. Otherwise a dead server would delay the check of every record of every service. */
+/* How long later queries stop waiting for a name server that has failed to answer within GRACE_MS.
+ * Otherwise a dead server would delay the check of every record of every service. */
 #define SILENT_KEPT_MS 10000
 
 struct one_server {
@@ -40,8 +40,9 @@ static bool is_silent(const struct dns_answers *answers) {
     return answers->values[0] == '\0' && !answers->is_empty;
 }
 
-/* Ranks one server's answer, from highest to lowest: the wrong region, the right region, any other
- * answer, and no answer. The answer with the highest rank becomes the merged result. */
+/* Ranks one name server's answer. From highest to lowest: it points to the wrong region, it points
+ * to the right region, it says anything else, or it is missing. The answer with the highest rank
+ * becomes the merged result. */
 static int rank_of(const struct dns_answers *answers) {
     return answers->result == ANSWERS_ELSEWHERE ? 3
            : answers->result == ANSWERS_RIGHT   ? 2

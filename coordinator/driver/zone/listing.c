@@ -69,8 +69,8 @@ bool zone_listing_has_domain(const struct zone_listing *listing, const char *dom
 }
 
 /* If `name` doesn't exist, only the wildcard directly below its closest existing ancestor can
- * answer for it (RFC 4592, section 3.3.1). Wildcards are considered only if the listing covers the
- * whole zone, because a partial listing doesn't show which names exist. */
+ * answer for that name (RFC 4592, section 3.3.1). Wildcards are considered only if the listing
+ * covers the whole zone, because a partial listing doesn't show which names exist. */
 const char *zone_listing_owner(const struct zone_listing *listing, const char *name) {
     const struct zone_set *set = zone_listing_find(listing, name, NULL);
     while (set == NULL && listing->is_whole && !zone_listing_has_domain(listing, name) &&

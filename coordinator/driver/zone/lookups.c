@@ -1,6 +1,7 @@
-/* Does the look-ups of a zone's survey with the node's resolver, one at a time
- * (driver/zone_survey.h). They find out whether the target of each alias or CNAME has addresses,
- * and to which name servers the zone's domain is delegated. */
+/* Does the DNS look-ups for a "survey", the search for DNS problems that would defeat a move
+ * (driver/zone_survey.h). The look-ups go to the node's resolver, one at a time. They find out
+ * whether the target of each alias or CNAME has addresses, and to which name servers the zone's
+ * domain is delegated. */
 #include "driver/zone_survey.h"
 
 #include <assert.h>
@@ -20,7 +21,7 @@ struct zone_lookups {
     uv_loop_t *loop;
     bool (*is_private_server)(const char *name);
     char resolver[ZONE_ADDRESS_SIZE];
-    uint32_t next; /* the index of the question that is asked now */
+    uint32_t next; /* the index in questions.items of the current look-up */
     struct zone_questions questions;
 };
 
@@ -71,7 +72,7 @@ static void on_servers(void *context, const struct error *error, const struct na
     finish(lookups);
 }
 
-/* Sends the next query. Returns false if no question is left. */
+/* Sends the next DNS query. Returns false if nothing is left to look up. */
 static bool ask_next(struct zone_lookups *lookups) {
     const struct zone_questions *questions = &lookups->questions;
     if (lookups->next < questions->count) {

@@ -1,6 +1,6 @@
 /* Provides advice for the case that a record in the zone has another type or routing policy than
  * the spec describes. The advice says what to change in the spec or in the zone, and appears in the
- * error messages of `adopt`. */
+ * error messages of `noctuactl adopt`, which takes control of a service's records. */
 #include <string.h>
 
 #include "base/text.h"
@@ -27,7 +27,8 @@ const char *zone_advise_on_other_set(const struct driver_record_key *wanted, con
     }
 }
 
-/* Whether the target lists a record with this set's name, type and set identifier. */
+/* Whether the records that the service moves in this zone (`target`) include one with this set's
+ * name, type and set identifier. */
 static bool is_named(const struct zone_target *target, const struct zone_record *set) {
     char name[ZONE_NAME_SIZE];
     for (uint32_t i = 0; i < target->record_count; i++) {

@@ -89,8 +89,8 @@ static const char *find_region_behind(const struct survey *survey, const char *n
 
 /* --- record sets that a move leaves behind --- */
 
-/* Warns of an A or AAAA set that the spec omits, although it moves the other address type of the
- * same name. An alias to a name that moves causes no warning. */
+/* Warns of an A or AAAA set that the spec omits, although the spec moves the other address type of
+ * the same name. An alias to a name that moves causes no warning. */
 static void judge_other_family(const struct survey *survey, const struct zone_set *set) {
     if (set->is_alias && survey_follow(survey, set->values, set->type).kind == END_MOVED) {
         return;
@@ -102,10 +102,10 @@ static void judge_other_family(const struct survey *survey, const struct zone_se
                       (int)strcspn(set->values, "\n"), set->values);
 }
 
-/* Warns if an HTTPS or SVCB set has a target or address hints that wouldn't follow a move. Its
- * values have the form "PRIORITY TARGET PARAMETERS", and the target "." means the set's own name
- * (RFC 9460). An SVCB set often points to an unrelated system, so its target causes a warning only
- * if it leads to a region of the service. */
+/* Warns if an HTTPS or SVCB set has a target or address hints that wouldn't follow a move. The
+ * set's values have the form "PRIORITY TARGET PARAMETERS", and the target "." means the set's own
+ * name (RFC 9460). An SVCB set often points to an unrelated system, so its target causes a warning
+ * only if it leads to a region of the service. */
 static void judge_binding(const struct survey *survey, const struct zone_set *set) {
     static const char *const hints[] = {"ipv4hint=", "ipv6hint=", " key4=", " key6="};
     for (const char *line = set->values; *line != '\0'; line = next_line(line)) {
@@ -133,8 +133,8 @@ static void judge_binding(const struct survey *survey, const struct zone_set *se
     }
 }
 
-/* Warns if all targets of an SRV set lead to one fixed region of the service. Its values have the
- * form "PRIORITY WEIGHT PORT TARGET". Other targets cause no warning, because they are often
+/* Warns if all targets of an SRV set lead to one fixed region of the service. The set's values have
+ * the form "PRIORITY WEIGHT PORT TARGET". Other targets cause no warning, because they are often
  * unrelated systems such as mail servers. Nor does a set with targets in several regions, because
  * its clients can fail over by themselves. */
 static void judge_locator(const struct survey *survey, const struct zone_set *set) {
@@ -156,9 +156,9 @@ static void judge_locator(const struct survey *survey, const struct zone_set *se
     }
 }
 
-/* Warns if `set` always leads to one region, although its name differs from the moved name `moved`
- * only by the prefix "www.". Other names in the zone aren't checked, because they usually point to
- * one region on purpose, like the names that health checks probe. */
+/* Warns if the record set always leads to one region, although its name differs only by the prefix
+ * "www." from `moved`, a DNS name that the service moves. Other names in the zone aren't checked,
+ * because they usually point to one region on purpose, like the names that health checks probe. */
 static void judge_twin(const struct survey *survey, const struct zone_set *set, const char *moved) {
     const char *region = set->is_alias || text_equal(set->type, "CNAME")
                              ? find_region_behind(survey, set->values, set->type)
@@ -251,8 +251,9 @@ static bool has_alternative(const struct zone_listing *listing, const struct zon
 
 /* Warns if a health check or EvaluateTargetHealth lets Route 53 move users without Noctua. Sets
  * with weight 0 count too, because Route 53 answers with them while all other sets are unhealthy.
- * If the service has a latch, its health check is assumed to be Noctua's own; the readings of the
- * latch verify that separately. */
+ * If the service has a latch (an S3 object through which Noctua controls a Route 53 health check),
+ * the set's health check is assumed to be that one. The periodic readings of the latch verify this
+ * separately. */
 static void judge_health(const struct survey *survey, const struct zone_set *set) {
     const struct spec_service *service = survey_service(survey);
     bool has_other_check = set->has_check && !spec_has_latch(service);

@@ -1,6 +1,7 @@
-/* Private declarations for the files that implement a zone's survey (driver/zone_survey.h).
- * listing.c finds record sets and follows names through a listing. survey.c checks the zone's
- * record sets, and destinations.c checks the names to which the spec's records point. */
+/* Private declarations for the files that implement a "survey", the search for DNS problems that
+ * would defeat a move (driver/zone_survey.h). listing.c finds record sets and follows names through
+ * a listing. survey.c checks the zone's record sets, and destinations.c checks the names to which
+ * the spec's records point. */
 #ifndef DRIVER_ZONE_SURVEY_PRIVATE_H
 #define DRIVER_ZONE_SURVEY_PRIVATE_H
 
@@ -29,7 +30,8 @@ const char *zone_listing_owner(const struct zone_listing *listing, const char *n
 /* Returns the NS set that delegates `name` from this zone to other name servers, or NULL. */
 const struct zone_set *survey_find_delegation(const struct survey *survey, const char *name);
 
-/* The result of following a name through the listing's aliases and CNAMEs. */
+/* The result of following a DNS name through the aliases and CNAMEs that were read from the zone
+ * (the "listing"). */
 struct survey_end {
     enum {
         END_MOVED,     /* `text` is a name that a service of the spec moves */
@@ -44,8 +46,9 @@ struct survey_end {
  * selects the address family, "A" or "AAAA". Any other type means both families. */
 struct survey_end survey_follow(const struct survey *survey, const char *name, const char *type);
 
-/* Checks the targets of the service's aliases and CNAMEs in this zone. If the listing doesn't show
- * whether a target has addresses, adds the target to `questions`, to be looked up. */
+/* Checks the targets of the service's aliases and CNAMEs in this zone. If the record sets that were
+ * read from the zone don't show whether a target has addresses, adds the target to `questions`, to
+ * be looked up. */
 void survey_destinations(const struct survey *survey, struct zone_questions *questions);
 
 #endif

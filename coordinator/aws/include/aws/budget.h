@@ -1,7 +1,8 @@
 /* Limits the rate of a node's requests to a regional AWS API, so that they stay within the
- * account's quota. AWS has a token bucket for each API, account and region. The budget keeps a
- * smaller local bucket for each of them. A local bucket gains `requests_per_s` tokens a second
- * (struct aws_service), and refills from empty in AWS_BUDGET_BURST_MS.
+ * account's quota. AWS has a token bucket for each API, account and region. The "budget" is this
+ * node's rate limiter, which keeps a smaller local bucket for each of AWS's buckets. A local bucket
+ * gains `requests_per_s` tokens a second (struct aws_service), and refills from empty in
+ * AWS_BUDGET_BURST_MS.
  *
  * The budget reads no clock. The caller passes the time, as CLOCK_BOOTTIME. */
 #ifndef AWS_BUDGET_H
@@ -16,33 +17,37 @@
 
 /* The priority of a request, highest first: a change, a read from which a change is computed, and
  * any other read. A request of lower priority must leave some tokens in the bucket for the higher
- * priorities. So plain reads, however many, can't delay a change until the data that it was
- * computed from is stale. */
+ * priorities. So no number of plain reads can delay a change for so long that the data behind the
+ * change goes stale. */
 enum aws_need { AWS_NEED_CHANGE, AWS_NEED_READ_FOR_CHANGE, AWS_NEED_LOOK, AWS_NEED_COUNT };
 
-/* Identifies a bucket. All IAM roles of one account share a bucket. `role` is "" for the node's own
- * AWS identity, which shares its account's bucket too once aws_budget.own_account is known. */
+/* Identifies a token bucket of the rate limiter. All IAM roles of one account share a bucket.
+ * `role` is "" for the node's own AWS identity. That identity also uses its account's bucket, once
+ * aws_budget.own_account is known. */
 struct aws_quota {
     const struct aws_service *service;
     const char *role, *region;
 };
 
-/* A zeroed budget is ready for use. */
+/* A node's rate limiter for AWS requests, with a token bucket for each API, account and region. A
+ * zeroed struct is ready for use. */
 struct aws_budget {
     struct aws_bucket *buckets; /* a full bucket may be missing from this list */
-    /* The account of the node's own identity. It is "" until a reply has shown it. */
+    /* The ID of the AWS account that the node's own credentials belong to, or "" until a reply from
+     * AWS has shown that ID. */
     char own_account[AWS_ACCOUNT_SIZE];
-    /* The requests of all drivers that wait for a bucket, oldest first (driver/aws/queue.h). */
+    /* The requests of all drivers that wait for a token, oldest first (driver/aws/queue.h). */
     struct queued_request *waiting;
 };
 
-/* Takes the token for one request from the bucket, and returns 0. If the bucket has too few tokens
- * for a request of the priority `need`, takes nothing, and returns the minimum number of
- * milliseconds to wait before trying again. */
+/* Applies the rate limit to one AWS request: takes a token from the quota's bucket, and returns 0.
+ * If the bucket has too few tokens for a request of the priority `need`, takes nothing, and returns
+ * the minimum number of milliseconds to wait before trying again. */
 uint64_t aws_budget_take(struct aws_budget *budget, const struct aws_quota *quota,
                          enum aws_need need, uint64_t now_ms);
-/* Empties the local bucket. Call this when AWS has throttled a request, which shows that other
- * programs are using up the account's quota too. */
+/* Empties this node's token bucket for `quota`, so that further requests must wait. Call this when
+ * AWS has throttled a request, which shows that other programs are using up the account's quota
+ * too. */
 void aws_budget_empty(struct aws_budget *budget, const struct aws_quota *quota, uint64_t now_ms);
 void aws_budget_finish(struct aws_budget *budget);
 

@@ -11,13 +11,13 @@
 #include "core/limits.h"
 
 enum vcpu_kind {
-    VCPU_NONE,      /* neither quota applies, as for Spot or GPU instances, or outside AWS */
+    VCPU_NONE,      /* no quota below applies: Spot or GPU instances, or outside AWS */
     VCPU_INSTANCES, /* on-demand EC2 instances of the standard families */
     VCPU_FARGATE,   /* on-demand Fargate tasks */
 };
 
-/* Identifies the vCPU quota that limits a capacity's tasks or instances, and the IAM role with
- * which to read that quota. */
+/* Identifies the vCPU quota that limits a service's ECS tasks or EC2 instances in one region, and
+ * the IAM role with which to read that quota. */
 struct vcpu_pool {
     enum vcpu_kind kind;
     char region[AWS_REGION_SIZE];
@@ -25,12 +25,12 @@ struct vcpu_pool {
 };
 
 #define VCPU_UNKNOWN UINT32_MAX
-#define VCPU_MAX 1000000000 /* a larger quota counts as this many */
+#define VCPU_MAX 1000000000 /* a larger quota is reported as this many vCPUs */
 
 enum vcpu_outcome {
     VCPU_READ,
     VCPU_ONLY_DEFAULT, /* the account has no value of its own, so AWS's default applies */
-    VCPU_DENIED,       /* the permission is missing */
+    VCPU_DENIED,       /* the IAM permission to read the quota is missing */
     VCPU_FAILED,
 };
 
@@ -44,7 +44,8 @@ struct aws_client;
 void vcpu_quota_ask(struct aws_client *client, const struct vcpu_pool *pool, bool asks_default,
                     vcpu_quota_cb on_read, void *context);
 
-/* Parses the body of a successful reply. Returns VCPU_UNKNOWN if it has no quota. Pure. */
+/* Parses the body of a successful reply. Returns the quota in vCPUs, or VCPU_UNKNOWN if the body
+ * has none. Does no I/O. */
 uint32_t vcpu_quota_read(const char *body, size_t size_bytes);
 
 #endif

@@ -18,8 +18,8 @@
 struct url_client {
     uv_loop_t *loop;
     const struct clock *clock;
-    /* `inspect.name_server` of the configuration. Unless it is "IP:port", names are looked up with
-     * the machine's resolvers. */
+    /* `inspect.name_server` of the configuration. If its value is "IP:port", names are looked up at
+     * that server, and otherwise with the machine's resolvers. */
     const char *name_server;
     const char *secrets;      /* the node's directory of secrets */
     struct http_client *http; /* NULL until the first request */
@@ -34,7 +34,7 @@ enum url_effort {
     URL_CONNECT_ONLY,  /* like URL_EVERY_ADDRESS, but stop after the TLS handshake */
 };
 
-/* Receives the findings, which are valid only during the call. */
+/* Receives the request's results for IPv4 and for IPv6, which are valid only during the call. */
 typedef void (*url_request_cb)(void *context, const struct url_finding findings[URL_FAMILY_COUNT]);
 
 struct url_request;

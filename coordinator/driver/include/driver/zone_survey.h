@@ -29,15 +29,15 @@ struct zone_set {
     const char *values;
     bool is_alias;
     bool has_zero_weight;
-    /* True if the set has a health check, and if it is an alias with EvaluateTargetHealth. The DNS
-     * provider leaves the set out of its answers while the check fails, or while the alias's target
-     * is unhealthy. */
+    /* `has_check`: the record set has a health check. `evaluates_target`: the set is an alias with
+     * EvaluateTargetHealth. The DNS provider leaves the set out of its answers while the check
+     * fails, or while the alias's target is unhealthy. */
     bool has_check, evaluates_target;
 };
 
 /* The record sets that one read of a zone has seen. These are all sets that share a name with a
- * record of the target, and any other sets that the provider's replies happened to contain. A
- * zeroed struct is an empty listing. */
+ * record that the service moves, and any other sets that the provider's replies happened to
+ * contain. A zeroed struct is an empty listing. */
 struct zone_listing {
     struct zone_set *sets;
     uint32_t count;
@@ -54,11 +54,11 @@ void zone_listing_finish(struct zone_listing *listing);
 
 /* --- judging the listing (zone/survey.c) --- */
 
-#define ZONE_QUESTION_MAX 32 /* targets that are looked up for one zone of a service */
+#define ZONE_QUESTION_MAX 32 /* alias and CNAME targets looked up for one zone of a service */
 
 /* The zone's name and name servers, from the SOA and NS records at its apex. A listing of a large
- * zone may lack those records, so the caller keeps this struct from one survey to the next. A
- * zeroed struct means that nothing is known. */
+ * zone may lack those records, so the caller keeps this struct from one survey (check of the zone's
+ * records) to the next. A zeroed struct means that nothing is known. */
 struct zone_apex {
     char name[DNS_NAME_SIZE];
     char servers[ZONE_SET_VALUES_SIZE]; /* the zone's name servers, one on each line */
