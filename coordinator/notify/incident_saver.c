@@ -1,4 +1,5 @@
-/* Saves the file `incidents` for the main loop, which must not block on a stalled disk.
+/* Saves the file `incidents` (the list of open alarms) for the main loop, which must not block
+ * on a stalled disk.
  *
  * An incident should be in the file before its alarm is sent. Otherwise, if the process died
  * between the two, the restarted node wouldn't know of the incident, and would never resolve it.
@@ -77,8 +78,8 @@ static void await_quick_write(void) {
 }
 
 /* Returns whether a write of this same text has ended after the main loop stopped waiting for it,
- * so that its result is still to be returned. The caller must hold the mutex, and no write may be
- * running. */
+ * so that incident_file_save has yet to return that write's result. The caller must hold the mutex,
+ * and no write may be running. */
 static bool was_written_late(const struct buffer *text) {
     return saver.text.size_bytes == text->size_bytes &&
            memcmp(saver.text.data, text->data, text->size_bytes) == 0;

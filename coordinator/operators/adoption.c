@@ -10,8 +10,9 @@
 
 #define STILL_READING "the leader is still reading the services' targets"
 
-/* Returns true if this node can find out from the targets where a service runs, which only the
- * leader can. Otherwise answers the request with an error, and returns false. */
+/* Returns true if this node can find out from the targets (DNS zones, replica set and latch) where
+ * a service runs, which only the leader can. Otherwise answers the request with an error, and
+ * returns false. */
 static bool check_that_node_reads_targets(struct operator_request *request) {
     if (request->is_stale) {
         request_fail_not_leader(request);
@@ -47,16 +48,18 @@ bool adoption_take_region(struct operator_request *request, const struct facts *
     if (!check_that_node_reads_targets(request)) {
         return false;
     }
-    /* Only a dry run needs fresh readings. The real command uses the readings that its dry run
-     * showed to the person. That is safe, because the adoption's steps read the targets again. */
+    /* Only a dry run needs fresh readings of the targets. The real `noctuactl adopt` uses the
+     * readings that its dry run showed to the person. That is safe, because the adoption's steps
+     * read the targets again. */
     const struct whereabouts *found = find(request, service, move->dry_run);
     if (found == NULL) {
         request_put_off(request, STILL_READING);
         return false;
     }
     adoption_judge(facts->state, service, found, &verdict);
-    /* A person can settle an unclear verdict by naming the region. To accept the fence of another
-     * group, the person must also skip the gate `target_ready`. */
+    /* If the targets don't show clearly where the service runs, a person can decide by naming the
+     * region. If a target has a fence that another group of nodes wrote, the person must also skip
+     * the gate `target_ready`. */
     bool is_named = move->to[0] != '\0';
     bool overrules =
         is_named &&

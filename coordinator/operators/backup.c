@@ -1,7 +1,8 @@
-/* Answers `noctuactl backup`. The leader encodes its state after a Raft barrier, so the backup
- * includes every command that was acknowledged before the backup was requested. The file may be too
- * large for one reply. So the leader keeps the file in memory, and the client fetches one part with
- * each request. Other nodes forward these requests to the leader as usual.
+/* Answers `noctuactl backup`, which saves the group's own state (not a service's data) to a file.
+ * The leader encodes its state after a Raft barrier, so the backup includes every command that was
+ * acknowledged before the backup was requested. The file may be too large for one reply. So the
+ * leader keeps the file in memory, and the client fetches one part with each request. Other nodes
+ * forward these requests to the leader as usual.
  *
  * The role viewer is enough to take a backup. A viewer may read the state anyway, and a scheduled
  * job shouldn't need a certificate that can move services. */
@@ -11,10 +12,12 @@
 
 #include <assert.h>
 
-/* The size of one part. If a follower forwards the request, the part travels over the same link as
- * Raft's messages, so it must be small enough not to delay them. */
+/* The size of one part of the state's backup file, which the client fetches part by part. If a
+ * follower forwards the request, the part travels over the same link as Raft's messages, so it must
+ * be small enough not to delay them. */
 #define PART_BYTES (256 * 1024)
-#define KEPT_MS 15000 /* how long a backup is kept after the last request for a part */
+/* How long the leader keeps a backup of the state in memory after the last request for a part. */
+#define KEPT_MS 15000
 
 static struct kept_backup *find_kept(struct operator_server *server, uint64_t id) {
     for (size_t i = 0; i < ARRAY_LENGTH(server->backups); i++) {
@@ -30,9 +33,9 @@ static void forget(struct kept_backup *kept) {
     *kept = (struct kept_backup){0};
 }
 
-/* Returns a slot for a new backup, or NULL if all slots are busy. Prefers an empty slot to the slot
- * of a backup that has been sent completely, because that backup's client may still repeat its last
- * request. */
+/* Returns a slot in the server's memory for a new backup of the state, or NULL if all slots are
+ * busy. Prefers an empty slot to the slot of a backup that has been sent completely, because that
+ * backup's client may still repeat its last request. */
 static struct kept_backup *find_room(struct operator_server *server) {
     struct kept_backup *room = NULL;
     for (size_t i = 0; i < ARRAY_LENGTH(server->backups); i++) {
@@ -42,8 +45,8 @@ static struct kept_backup *find_room(struct operator_server *server) {
     return room;
 }
 
-/* Encodes the state into a free slot, and returns the slot. If no backup can be made now, answers
- * the request with the reason, and returns NULL. */
+/* Encodes a backup of the group's state into a free slot of server->backups, and returns the slot.
+ * If no backup can be made now, answers the request with the reason, and returns NULL. */
 static struct kept_backup *take_backup(struct operator_request *request,
                                        const struct facts *facts) {
     struct kept_backup *kept = find_room(request->server);

@@ -15,8 +15,8 @@
 #include "explain/words.h"
 #include "server_private.h"
 
-/* The longest domain that a test accepts. The test puts two more labels in front of the domain, and
- * the result must still be a valid DNS name. */
+/* The longest domain that `noctuactl selftest` accepts. The test puts two more labels in front of
+ * the domain, and the result must still be a valid DNS name. */
 #define DOMAIN_LENGTH_MAX 200
 
 static const struct {
@@ -160,8 +160,9 @@ static bool make_plan(struct operator_request *request, const struct state *stat
         return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
                             "an own zone is tested below its own name: leave the domain out");
     }
-    /* The test's names include a hash of the group's name. Otherwise, if two groups shared a zone,
-     * one could mistake the other's test records for its own leftovers, and delete them. */
+    /* The DNS names that the test creates include a hash of the group's name. Otherwise, if two
+     * groups shared a zone, one could mistake the other's test records for leftovers of its own
+     * earlier test, and delete them. */
     (void)SHA256((const uint8_t *)state->cluster, strlen(state->cluster), digest);
     text_to_hex(digest, SELFTEST_ID_LENGTH / 2, hash);
     plan->zone.fence_name[0] = '\0';

@@ -8,9 +8,10 @@
 #include "explain/words.h"
 #include "rows.h"
 
-/* Returns whether, in the leader's last readings, no capacity in the region is set to more copies
- * than the spec's key `standby` says. That can happen to a raised standby if the requests to scale
- * it up failed, or if somebody has scaled it down by hand. */
+/* Returns whether, in the leader's last readings, no capacity in the region is set to run more
+ * copies (pods, tasks or instances) than the spec's key `standby` says. That can happen to a
+ * standby that Noctua has raised (scaled up), if the requests to scale it up failed, or if somebody
+ * has scaled it down by hand. */
 static bool looks_lowered(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     bool is_low = true;
@@ -53,7 +54,8 @@ static void say_still_raised(const struct facts *facts, uint32_t service, uint32
 }
 
 /* Writes the concern about a standby that is being scaled up now. The text names the first capacity
- * that has a problem, such as a refused request or an exhausted quota. */
+ * (such as a Deployment or an ECS service) that has a problem, such as a refused request or an
+ * exhausted quota. */
 static void say_rising(const struct facts *facts, uint32_t service, uint32_t region,
                        struct concern *concern) {
     const struct spec_service *spec = &facts->state->spec.services[service];
@@ -79,8 +81,9 @@ bool concern_standby_raised(const struct facts *facts, uint32_t service, struct 
         say_rising(facts, service, (uint32_t)__builtin_ctz(rising), concern);
         return true;
     }
-    /* During a suspicion or an operation, the extra copies may still be needed, so don't suggest
-     * scaling them down. */
+    /* While the active region is suspected of being down, or an operation is open, the standby's
+     * extra copies (pods, tasks or instances) may still be needed. So don't suggest scaling
+     * down. */
     if (s->raised_early == 0 || s->suspect.open || execution_is_open(&s->execution)) {
         return false;
     }

@@ -22,14 +22,16 @@
 #include "explain/replica_set.h"
 #include "explain/words.h"
 
-/* If an outage affects at least this many services, the summary counts the services. */
+/* If an outage affects at least this many services, the summary of `status` gives counts, such as
+ * "28 services wait for approval", instead of describing one concern. */
 #define MANY_MIN 3
-#define REGIONS_NAMED_MAX 3 /* the most regions that the summary names */
-/* The size of the summary's text. It has room for a service's name for each value of enum fate, in
- * each of the named regions. */
+#define REGIONS_NAMED_MAX 3 /* the most regions that the summary of `status` names */
+/* The size of the buffer for the summary of `status`. For each region that the summary names, there
+ * is room for one service's name per outcome (enum fate: blocked, moving and so on). */
 #define SUMMARY_SIZE 4096
 
-/* Returns the index of the service that a row of `concerns` is about, or NONE_INDEX. */
+/* Returns the index of the service that a concern (a JSON object in the output of `status`) is
+ * about, or NONE_INDEX. */
 static uint32_t service_of(const struct facts *facts, const json_t *concern) {
     return state_find_service(facts->state, json_member_text(concern, "service"));
 }
@@ -199,7 +201,8 @@ static json_t *command_for_all(const struct facts *facts, const struct approvals
     return can_be_stopped ? document_text(ADVICE(veto_all)) : NULL;
 }
 
-/* Adds the keys `alike` and `command_for_all` to each concern of `status` (see sections.h). */
+/* Adds two keys to each concern of `status`: `alike` links the concerns that say the same about
+ * different services, and `command_for_all` deals with them at once (see sections.h). */
 static void mark_concerns(const struct facts *facts, const struct approvals *approvals,
                           json_t *status) {
     json_t *examples = json_object();
@@ -219,7 +222,8 @@ static void mark_concerns(const struct facts *facts, const struct approvals *app
  * order of these values. */
 enum fate { BLOCKED, STUCK, STAYS, WAITS, WILL_ASK, WILL_MOVE, MOVING, MOVED, FATE_COUNT };
 
-/* The words for each fate: first for one service, then for several. */
+/* The words that say what happens to a service in an outage: first for one service, then for
+ * several. */
 static const char *const fate_words[FATE_COUNT][2] = {
     [BLOCKED] = {"is blocked", "are blocked"},
     [STUCK] = {"has a move that is held up", "have moves that are held up"},
@@ -231,9 +235,9 @@ static const char *const fate_words[FATE_COUNT][2] = {
     [MOVED] = {"has failed over", "have failed over"},
 };
 
-/* Returns the service's fate, as far as this concern shows it. `row` is the service's row of
- * `status`. Returns FATE_COUNT if the concern isn't about an outage of the region that the service
- * is in or is leaving. */
+/* Returns what happens to the service in the outage (its "fate"), as far as this concern shows.
+ * `row` is the service's row of `status`. Returns FATE_COUNT if the concern isn't about an outage
+ * of the region that the service is in or is leaving. */
 static enum fate fate_of(const json_t *concern, const json_t *row, bool can_be_approved) {
     const char *alarm = json_member_text(concern, "alarm");
     const char *action = json_member_text(json_object_get(row, "next"), "action");
@@ -268,8 +272,9 @@ static void add_service(struct some *some, uint32_t service) {
     some->first = some->count++ == 0 ? service : some->first;
 }
 
-/* The counts from which the summary is written. `all` and `by_fate` count the services in each
- * region's outage. `regions` lists the regions that the summary names. */
+/* The counts from which the summary of `status` is written. `all` counts the services that each
+ * region's outage affects, and `by_fate` splits that count by what happens to the services.
+ * `regions` lists the regions that the summary names. */
 struct tally {
     struct some all[REGION_MAX], by_fate[REGION_MAX][FATE_COUNT];
     /* The services that the summary mentions as "also need attention": they have an urgent concern
@@ -298,8 +303,9 @@ static bool count_service(struct tally *tally, uint32_t service, uint32_t region
     return true;
 }
 
-/* Fills *ret from the concerns of `status`. Each service is counted once, with the fate from the
- * first of its concerns for which fate_of returns a fate. */
+/* Fills *ret from the concerns of `status`. Each service is counted once, under the outcome
+ * (blocked, moving and so on) that fate_of returns for the service's first concern about an
+ * outage. */
 static void count_services(const struct facts *facts, const struct approvals *approvals,
                            const json_t *status, struct tally *ret) {
     bool is_urgent[SERVICE_MAX] = {false};
@@ -315,9 +321,9 @@ static void count_services(const struct facts *facts, const struct approvals *ap
         enum fate fate = fate_of(concern, row_of(status, s),
                                  approved_with(facts, approvals, concern) != NONE_INDEX);
         if (fate != FATE_COUNT && count_service(ret, s, r, fate)) {
-            /* If the service had an urgent concern earlier in the list, "is moving" would hide that
-             * problem. So a moving service stays marked as urgent, and is also counted in
-             * `others`. */
+            /* The service may have had an urgent concern earlier in the list, which the summary's
+             * words "is moving" would hide. So a moving service stays marked as urgent, and is also
+             * counted among those that "also need attention" (`others`). */
             is_urgent[s] = is_urgent[s] && fate == MOVING;
             if (fate == WILL_MOVE &&
                 (ret->by_fate[r][fate].count == 1 ||
@@ -344,9 +350,10 @@ static void count_finished_failovers(const struct facts *facts, struct tally *ta
     }
 }
 
-/* Returns whether the usual summary should be replaced with counts of services. That requires an
- * outage with at least MANY_MIN services. But if all counted services are merely moving, and
- * `status` has an urgent concern, the usual summary stays, because that concern matters more. */
+/* Returns whether the usual summary of `status`, which describes one concern, should be replaced
+ * with counts of services. That requires an outage with at least MANY_MIN services. But if all
+ * counted services are merely moving, and `status` has an urgent concern, the usual summary stays,
+ * because that concern matters more. */
 static bool needs_counting(const struct tally *tally, const json_t *status) {
     bool has_many = false;
     bool is_urgent = false;
@@ -465,7 +472,8 @@ void document_group_by_region(const struct facts *facts, json_t *status) {
     json_t *regions = find_approvals(facts, &approvals);
     mark_concerns(facts, &approvals, status);
     count_services(facts, &approvals, status, &tally);
-    /* Without a quorum, all services stay for the same reason, which the usual summary names. */
+    /* Without a quorum, no service can move. The usual summary of `status` says so, and counts of
+     * services would add nothing. */
     if (!facts_lacks_quorum(facts) && needs_counting(&tally, status)) {
         count_finished_failovers(facts, &tally);
         summarize(facts, &tally, status);

@@ -13,7 +13,8 @@
 #include "explain/outage.h"
 #include "explain/words.h"
 
-/* The service that a remark examines, with the results that `status` already has for it. */
+/* The service that a remark_on_ function checks for a minor problem, with the results that `status`
+ * already has for it. */
 struct subject {
     const struct facts *facts;
     uint32_t service;
@@ -22,7 +23,8 @@ struct subject {
     const json_t *row; /* the service's row of `status` */
 };
 
-/* If the remark applies to the service, writes calm->sentence and returns true. */
+/* A function that checks the service for one kind of minor problem. If the service has that
+ * problem, the function describes it in calm->sentence and returns true. */
 typedef bool remark(const struct subject *subject, struct concern *calm);
 
 static bool remark_on_open_operation(const struct subject *subject, struct concern *calm) {
@@ -100,8 +102,9 @@ static bool remark_on_unwell_region(const struct subject *subject, struct concer
     return true;
 }
 
-/* Applies if something would keep the service from failing over automatically. The mode `observe`
- * doesn't count, because a person has chosen that mode on purpose. */
+/* Writes a remark and returns true if something would keep the service from failing over
+ * automatically. The mode `observe` doesn't count, because a person has chosen that mode on
+ * purpose. */
 static bool remark_on_obstacle(const struct subject *subject, struct concern *calm) {
     const char *obstacle = json_member_text(json_object_get(subject->row, "next"), "obstacle");
     if (!service_is_managed(subject->s) || obstacle[0] == '\0' || text_equal(obstacle, "observe")) {
@@ -113,8 +116,8 @@ static bool remark_on_obstacle(const struct subject *subject, struct concern *ca
     return true;
 }
 
-/* Writes the most important remark that applies to any service into calm->sentence. Returns false
- * if no remark applies. */
+/* Describes in calm->sentence the most important minor problem of any service, such as an open
+ * operation or a silent node. Returns false if there is no such problem. */
 static bool find_remark(const struct facts *facts, const json_t *rows, struct concern *calm) {
     static remark *const remarks[] = {remark_on_open_operation, remark_on_debt,
                                       remark_on_silent_nodes, remark_on_unwell_region,
@@ -156,7 +159,7 @@ bool document_say_calm(const struct facts *facts, const json_t *rows, struct con
                     managed, total);
     } else if (!facts->leads) {
         /* A follower can't say that all is well: its log may be behind without its knowing, and
-         * only the leader reads the targets. */
+         * only the leader reads the targets (DNS zones, capacity and so on). */
         concern_say(calm->sentence,
                     "%s knows of no problem, but it isn't the leader, which knows more.",
                     facts->node);

@@ -14,7 +14,8 @@
 /* `status` mentions a failover for this long after its end. Later it mentions the failover only
  * while the region that the service left looks down. */
 #define FAILOVER_TOLD_MS (UINT64_C(12) * 3600 * 1000)
-/* A sentence names at most this many services, and then says "and 5 more". */
+/* A sentence about finished failovers names at most this many services, and then says "and 5
+ * more". */
 #define NAMED_MAX 3
 
 struct failover {

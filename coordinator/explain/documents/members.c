@@ -6,8 +6,9 @@
 #include <assert.h>
 
 /* Returns the hosts that a forced reconfiguration left out of the replica set, and that haven't
- * been readmitted. If `imposing` is true, returns only the dangerous ones: if such a host came
- * back, MongoDB could prefer its old config to the current one, and so undo the reconfiguration. */
+ * been added back (readmitted). If `imposing` is true, returns only the dangerous ones: if such a
+ * host came back, MongoDB could prefer its old config to the current one, and so undo the
+ * reconfiguration. */
 static json_t *left_out_hosts(const struct service *service, const struct mongo_view *view,
                               bool imposing) {
     json_t *hosts = json_array();

@@ -12,11 +12,13 @@
 #include "explain/operation.h"
 #include "explain/words.h"
 
-/* One clue for each zone, plus those from the replica set, the name servers and the latch. */
+/* A clue is what one source shows about the region that serves a service. There is one clue for
+ * each DNS zone, and one each from the replica set, the name servers and the latch. */
 #define CLUE_MAX (ZONE_MAX + 3)
 
-/* The clues about the region that serves a service. The array `at` is sorted by importance. The
- * replica set comes first, because it shows where the service's data is written. */
+/* The clues: what each source, such as a DNS zone, shows about the region that serves a service.
+ * The array `at` is sorted by importance. The replica set comes first, because it shows where the
+ * service's data is written. */
 struct clues {
     const struct state *state;
     uint32_t service;
@@ -65,8 +67,9 @@ static void list_clues(struct clues *clues) {
     }
 }
 
-/* Appends a clue's name and the regions that fit it, such as "records: us-west-2". Regions in which
- * the service may not run are listed only if no other region fits. */
+/* Appends the name of a clue's source and the regions in which that source says the service may be,
+ * such as "records: us-west-2". Regions in which the service may not run are listed only if no
+ * other region fits. */
 static void say_clue(const struct clues *clues, const struct named_clue *named,
                      char text[CONCERN_TEXT_SIZE]) {
     const struct clue *clue = named->clue;
@@ -86,9 +89,10 @@ static void say_clue(const struct clues *clues, const struct named_clue *named,
     }
 }
 
-/* Returns the region that best fits the clues. Each clue, in order of importance, narrows the
- * choice, but a clue that would leave no region is ignored. If several regions remain, prefers
- * `remembered`, the active region before the recovery, and then the service's home. */
+/* Returns the region that best fits the clues, which are what DNS, the latch and the replica set
+ * show about where the service runs. Each clue, in order of importance, narrows the choice, but a
+ * clue that would leave no region is ignored. If several regions remain, prefers `remembered`, the
+ * active region before the group was recovered, and then the service's home region. */
 static uint32_t choose_region(const struct clues *clues, uint32_t remembered) {
     uint32_t home = clues->state->spec.services[clues->service].home;
     uint32_t regions = clues->allowed;
@@ -101,9 +105,9 @@ static uint32_t choose_region(const struct clues *clues, uint32_t remembered) {
                                                    : (uint32_t)__builtin_ctz(regions);
 }
 
-/* Looks in the clues for fences that another incarnation of the group has written: a newer
- * incarnation, or one from a separate recovery. If there is such a fence, sets the verdict's `kind`
- * and `why`, and returns true. */
+/* Each recovery of the group of nodes creates a new incarnation of the group, which the fences in
+ * the targets name. Looks for a fence of a newer incarnation than ours, or of one from a separate
+ * recovery. If there is such a fence, sets the verdict's `kind` and `why`, and returns true. */
 static bool judge_foreign_fences(const struct clues *clues, struct adoption_verdict *verdict) {
     const struct state *state = clues->state;
     struct fence newest = {0}, fence;
@@ -130,10 +134,10 @@ static bool judge_foreign_fences(const struct clues *clues, struct adoption_verd
     return true;
 }
 
-/* Returns whether the clues alone show to which region users are sent, without help from the
- * group's own state. For each zone, that must follow from its records, from the name servers'
- * answers, or from its records together with the latch. For a service without zones, the replica
- * set must tell the region. */
+/* Returns whether the clues (the readings of DNS, the latch and the replica set) alone show to
+ * which region users are sent, without help from the group's own state. For each zone, that must
+ * follow from its records, from the name servers' answers, or from its records together with the
+ * latch. For a service without zones, the replica set must tell the region. */
 static bool users_are_found(const struct clues *clues) {
     const struct whereabouts *found = clues->found;
     const struct spec_service *spec = &clues->state->spec.services[clues->service];
@@ -146,8 +150,8 @@ static bool users_are_found(const struct clues *clues) {
     return all || (spec->zone_count == 0 && found->set.regions != CLUE_ANY_REGION);
 }
 
-/* Returns the first clue that couldn't be read or that fits no region, and whose `words` say why.
- * Returns NULL if there is no such clue. */
+/* Returns the first clue whose source (such as a DNS zone) couldn't be read or points to no single
+ * region, and whose `words` say why. Returns NULL if there is no such clue. */
 static const struct named_clue *find_trouble(const struct clues *clues) {
     for (uint32_t i = 0; i < clues->count; i++) {
         const struct clue *clue = clues->at[i].clue;
@@ -187,21 +191,23 @@ static bool say_doubt_about_set(const struct clues *clues, char why[CONCERN_TEXT
     return why[0] != '\0';
 }
 
-/* If Noctua can't choose the region by itself, writes the reason to verdict->why. Otherwise leaves
- * that text empty. The text is worded so that a suggested command can follow it. */
+/* If Noctua can't choose by itself in which region to adopt the service, writes the reason to
+ * verdict->why. Otherwise leaves that text empty. The text is worded so that a suggested command
+ * can follow it. */
 static void find_doubt(const struct clues *clues, uint32_t remembered,
                        struct adoption_verdict *verdict) {
     const struct service *s = &clues->state->services[clues->service];
     const struct spec_service *spec = &clues->state->spec.services[clues->service];
     const struct named_clue *trouble = find_trouble(clues);
     bool awaits = service_awaits_adoption(s);
-    /* Even if no clue shows where users go, the remembered region is accepted if other clues, such
-     * as the replica set or the latch, rule out all other regions. */
+    /* Even if DNS doesn't show where users go, accept the region that was active before the
+     * recovery (`remembered`) if other sources, such as the replica set or the latch, rule out all
+     * other regions. */
     bool is_confirmed =
         verdict->fitting != clues->allowed && verdict->fitting == region_bit(remembered);
-    /* A service without targets can never have clues, so the group's own state is trusted instead.
-     * The exceptions are a service that was half-moved, and a state that was restored from a
-     * backup, which may be too old. */
+    /* A service without targets has nothing that could show where it runs, so the group's own state
+     * is trusted instead. The exceptions are a service that a move had left split between two
+     * regions, and a state that was restored from a backup, which may be too old. */
     bool needs_no_clue = clues->count == 0 && !s->before.was_half_moved &&
                          !(awaits && clues->state->recovery.from_backup);
     if (verdict->fitting == 0) {

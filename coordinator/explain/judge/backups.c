@@ -1,5 +1,6 @@
-/* Judges and describes the backups that a service's spec tells Noctua to watch (see
- * explain/backups.h). The leader lists their S3 buckets, and facts->backup gives the results. */
+/* Judges and describes the backups of a service's data that a service's spec tells Noctua to watch
+ * (see explain/backups.h). The leader lists their S3 buckets, and facts->backup gives the
+ * results. */
 #include "explain/backups.h"
 
 #include <assert.h>
@@ -13,8 +14,8 @@
 
 #define SIZE_TEXT_SIZE 32
 #define SLOW_UPLOAD ". If the next one is still uploading, make `grace` longer than an upload"
-/* A backup that was made this long before a scheduled time counts for that time. The job may finish
- * early, or run by a clock without summer time. */
+/* A backup that was made up to this long before a scheduled time counts as the backup due at that
+ * time. The user's backup job may finish early, or run by a clock without summer time. */
 #define EARLY_MS (UINT64_C(2) * 3600 * 1000)
 
 uint64_t backup_period_ms(const struct spec_backup *spec) {
@@ -37,8 +38,11 @@ bool backup_is_overdue(const struct spec_backup *spec, uint64_t made_wall_ms, ui
     return wall_ms > due_ms + spec->grace_ms;
 }
 
-/* A backup that is only smaller than those of long ago raises no alarm, because the data may have
- * shrunk. backup_warning tells of it. */
+/* Returns whether the newest backup is small enough to raise an alarm. A `min_size` in percent
+ * refers to the usual size, the median of the few backups before the newest. If backups stay small,
+ * that median sinks and the alarm ends, because the data may really have shrunk. Only
+ * backup_warning then reports the drop. The exception is BACKUP_EMPTIED: backups that have become
+ * too small to hold any data keep the alarm open. */
 static bool is_small(const struct spec_backup *spec, const struct backup_facts *found) {
     return found->size_bytes < spec->min_size_bytes || found->doubt == BACKUP_EMPTIED ||
            (spec->min_size_percent > 0 &&

@@ -1,4 +1,5 @@
-/* Says which nodes' clocks are wrong. Only the leader can compare them. See explain/group.h. */
+/* Says which nodes' clocks are wrong. Only the leader can compare the clocks. See
+ * explain/group.h. */
 #include "explain/group.h"
 
 #include "base/text.h"

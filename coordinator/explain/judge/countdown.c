@@ -1,5 +1,6 @@
-/* Computes the time until Noctua acts on an outage, from the age of the service's confirm window,
- * and puts that time into words. See explain/countdown.h. */
+/* Computes the time until Noctua acts on an outage, and puts that time into words. The time is what
+ * remains of the confirm window, for which a region must stay down before a failover. See
+ * explain/countdown.h. */
 #include "explain/countdown.h"
 
 #include "core/pace.h"

@@ -26,9 +26,9 @@ uint32_t node_file_find_unheard(const struct facts *facts) {
     return NONE_INDEX;
 }
 
-/* Finishes the advice in ret->cure, and suggests the command that makes the group accept the
- * regions in the nodes' files. If that command would be refused now, says instead what must happen
- * first. */
+/* Finishes the advice in ret->cure, and suggests the noctuactl command that makes the group take
+ * over each node's region from its noctuad.yaml. If that command would be refused now, says instead
+ * what must happen first. */
 static void advise_accepting(const struct facts *facts, struct node_file_trouble *ret) {
     if (!state_has(facts->state, FEATURE_REGION_CORRECTION)) {
         (void)TEXT_APPEND(ret->cure, "upgrade all nodes first");
@@ -100,7 +100,7 @@ static bool judge_peers(const struct facts *facts, uint32_t node, struct node_fi
     return true;
 }
 
-/* Counts the nodes in the region whose index is less than `before`. */
+/* Counts how many of the first `before` nodes of the state are in the region. */
 static uint32_t count_nodes_in(const struct state *state, const char *region, uint32_t before) {
     uint32_t count = 0;
     for (uint32_t n = 0; n < before; n++) {
@@ -123,11 +123,11 @@ static const char *find_vacant_region(const struct state *state, const char *lik
     return near != NULL ? near : names[0];
 }
 
-/* Looks for a mistake in `region` that was already in the file at the node's first start. The group
- * has copied such a mistake, so comparing the file with the group's state doesn't find it. There
- * are two signs: the spec doesn't list the node's region, or the group has enough nodes for an
- * automatic failover but they are in too few regions. Neither sign counts if every region of the
- * spec has a node. Returns true, and fills *ret, if it finds a sign. */
+/* Looks for a mistake in the key `region` that was already in noctuad.yaml at the node's first
+ * start. The group has copied such a mistake, so comparing the file with the group's state doesn't
+ * find it. There are two signs: the spec doesn't list the node's region, or the group has enough
+ * nodes for an automatic failover but they are in too few regions. Neither sign counts if every
+ * region of the spec has a node. Returns true, and fills *ret, if it finds a sign. */
 static bool doubt_region(const struct facts *facts, uint32_t node, struct node_file_trouble *ret) {
     const struct state *state = facts->state;
     const char *region = state->nodes[node].region;

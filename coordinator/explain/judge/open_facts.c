@@ -46,8 +46,9 @@ const char *open_facts_detail(const struct facts *facts, uint32_t service, const
 
 const char *open_facts_run_detail(const struct facts *facts, const struct run *run,
                                   const struct run_step *step, char room[REASON_SIZE]) {
-    /* The detail of an approval step needs no filtering. That step contacts no other system, and
-     * its detail names the person who has answered. */
+    /* The detail of an approval step can't contain another system's secrets, so it needs no
+     * filtering. That step contacts no other system, and its detail names the person who has
+     * answered. */
     bool is_own = step->what.kind == RUN_APPROVE;
     return facts->for_http && !is_own
                ? own_words_of_run(facts->state, run->number, step->detail, room)
@@ -71,8 +72,8 @@ static const char *keep(struct open_facts *open, const char *text) {
 }
 
 /* Returns the part of `message` that the HTTP port may show (see own_words), or NULL if `message`
- * is NULL. `advice` is a row of base/advice.def: the command to which the result refers for the
- * full message. */
+ * is NULL. `advice` is a row of base/advice.def. It names the noctuactl command that the result
+ * suggests for seeing the full message. */
 static const char *reduce(struct open_facts *open, uint32_t service, const char *advice,
                           const char *message) {
     const struct state *state = open->full->state;
@@ -149,8 +150,9 @@ static void find_latch(const void *context, uint32_t service, struct latch_facts
         .checks_error = reduce(open, service, advice_ready, found.checks_error)};
 }
 
-/* Returns a filtered copy of `found`. The copy is made once for each service, and later calls
- * return the same copy. Returns NULL if there is nothing to copy, or no memory. */
+/* Returns a copy of `found` whose texts are filtered for the HTTP port. The copy is made once for
+ * each service, and later calls return the same copy. Returns NULL if there is nothing to copy, or
+ * no memory. */
 static const struct set_checks *reduce_checks(struct open_facts *open, uint32_t service,
                                               const struct set_checks *found) {
     assert(service < SERVICE_MAX);
@@ -221,9 +223,10 @@ static struct check_doubt find_check_doubt(const void *context, uint32_t service
 
 /* --- the copy --- */
 
-/* Gives the copy a filtering callback for each callback that the full facts have. The members
- * `names`, `alarm_doubts` and `troubles` stay NULL, because they are only used for warnings of
- * `noctuactl ready`, which the HTTP port doesn't show. */
+/* For each callback of the unfiltered facts, gives the HTTP port's facts a wrapper that filters the
+ * texts in the callback's result. The members `names`, `alarm_doubts` and `troubles` stay NULL,
+ * because they are only used for warnings of `noctuactl ready`, which the HTTP port doesn't
+ * show. */
 static void copy_readings(struct open_facts *open) {
     const struct facts *full = open->full;
     struct facts *facts = &open->facts;

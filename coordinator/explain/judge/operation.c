@@ -70,8 +70,8 @@ void operation_advise_adoption(const struct facts *facts, uint32_t service, uint
     struct move_preview move;
     char skips[CONCERN_TEXT_SIZE];
     if (service_awaits_adoption(s) && !execution_is_open(&s->execution)) {
-        /* After a recovery, the command needs neither a region nor --skip: the leader finds the
-         * region itself, and a veto doesn't block this kind of adoption. */
+        /* After a recovery of the group, `noctuactl adopt` needs neither a region nor --skip: the
+         * leader finds the region itself, and a veto doesn't block this kind of adoption. */
         (void)text_copy(command, CONCERN_TEXT_SIZE, ADVICE(adopt, s->name));
         return;
     }

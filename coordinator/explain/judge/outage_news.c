@@ -10,17 +10,18 @@
 #include "explain/group.h"
 #include "explain/words.h"
 
-/* An old answer doesn't prove that an outage has ended. A good answer counts only if its request
- * was sent after the leader learnt that the active region passes its checks, or at most this long
- * before. */
+/* An old answer doesn't prove that an outage has ended. A good answer from `public_url` or a name
+ * server counts only if its request was sent after the leader learnt that the active region passes
+ * its checks, or at most this long before. */
 #define ANSWER_FRESH_MS 1000
 /* A step that has waited for less than this time isn't reported as having delayed the move. */
 #define HELD_AFTER_MS 2000
-/* Copies always need time to start, so a wait for them says less than another step's error. The
- * time of that wait is divided by this number before the steps' delays are compared. */
+/* The outage's record names the step that delayed the move most. A wait for copies (pods, tasks or
+ * instances) to start is normal, so its time is divided by this number before it is compared with
+ * the delays of other steps. */
 #define COPIES_COUNT_LESS 10
-/* The least time between two notes about why users aren't served. The reason may change with every
- * answer, and each note costs a log entry. */
+/* How long the leader waits before it adds another note to the outage's record about why users
+ * aren't served. The reason may change with every answer, and each note costs a log entry. */
 #define NOTE_AGAIN_MS 10000
 
 /* Copies a text that may come from another system, and replaces invalid bytes, because text in a
@@ -64,7 +65,7 @@ static void note_check(const struct facts *facts, uint32_t service, struct outag
 /* --- the error that held the move --- */
 
 /* Returns whether this step may be keeping users from being served, so that its error could be
- * noted as the cause of a delay. */
+ * recorded in the outage's notes as the cause of a delay. */
 static bool may_hold_move(const struct service *s, const struct step *step) {
     if (step->phase == STEP_DONE || !step_kinds[step->kind].may_delay) {
         return false;
@@ -91,7 +92,7 @@ static const char *find_error(const struct facts *facts, const struct service *s
 /* Returns for how long step `i` has delayed the move, counted from the end of the steps that it
  * depends on. If the move has stopped, the time keeps running even though the step has ended. A
  * delay below HELD_AFTER_MS counts as 0 for an open step, and as HELD_AFTER_MS for a step that has
- * ended, so that a quick failure is noted too. */
+ * ended, so that a step that failed quickly is recorded too. */
 static uint64_t find_held_ms(const struct facts *facts, const struct execution *execution,
                              uint32_t i) {
     const struct step *step = &execution->steps[i];
@@ -155,15 +156,17 @@ static struct sight see_unserved(const char *words, uint64_t seen_ms) {
     return sight;
 }
 
-/* The result for a source that has no usable answer yet: SIGHT_PENDING at first, and SIGHT_NONE
- * once the leader has waited for OUTAGE_PROOF_WITHIN_MS. */
+/* Returns the result for a source of evidence (`public_url` or the name servers) that has no usable
+ * answer yet: SIGHT_PENDING (wait) at first, and SIGHT_NONE (try the next source) once the leader
+ * has waited for OUTAGE_PROOF_WITHIN_MS. */
 static struct sight see_nothing_yet(const struct facts *facts, const struct outage_memory *memory) {
     bool is_late = facts->now_ms - memory->answered_ms >= OUTAGE_PROOF_WITHIN_MS;
     return (struct sight){.result = is_late ? SIGHT_NONE : SIGHT_PENDING};
 }
 
-/* The result for a good answer from the time `seen_ms`. An answer that is too old (see
- * ANSWER_FRESH_MS) is treated like no answer. */
+/* Returns the result "users are served" for a good answer that `public_url` or the name servers
+ * gave at the time `seen_ms`. An answer that is too old (see ANSWER_FRESH_MS) is treated like no
+ * answer. */
 static struct sight see_served(const struct facts *facts, const struct outage_memory *memory,
                                enum outage_proof proof, uint64_t seen_ms) {
     return seen_ms + ANSWER_FRESH_MS >= memory->since_ms
@@ -191,8 +194,9 @@ static struct sight look_at_request(const struct facts *facts, const struct outa
     case SERVED_NOT_YET:
         return see_nothing_yet(facts, memory);
     case SERVED_UNKNOWN:
-        /* If the request was sent before the region passed its checks, or before the name servers
-         * gave correct answers, it couldn't be expected to succeed. Wait for the next request. */
+        /* If the request for `public_url` was sent before the active region passed its checks, or
+         * before the name servers gave correct answers, it couldn't be expected to succeed. Wait
+         * for the next request. */
         return served->asked_ms < memory->since_ms || served->asked_ms < memory->right_ms
                    ? see_nothing_yet(facts, memory)
                    : (struct sight){.result = SIGHT_NONE};
@@ -246,11 +250,11 @@ static struct sight look_as_user(const struct facts *facts, uint32_t service,
     return names_decide ? names : request;
 }
 
-/* Judges by the zones' records, the weakest evidence. Records that point to another region prove
- * that users aren't served. Otherwise the outage may end as "not verified", but two cases give
- * SIGHT_PENDING. If the move hasn't managed to change the records (`awaits_traffic`), wait until
- * they are exactly as the spec says. If it is in doubt where they point (`is_doubted`), wait until
- * the leader has read them. */
+/* Judges whether users are served by the zones' DNS records, which are the weakest evidence.
+ * Records that point to another region prove that users aren't served. Otherwise the outage may end
+ * as "not verified", but in two cases the leader must wait (SIGHT_PENDING). If the move hasn't
+ * managed to change the records (`awaits_traffic`), wait until they are exactly as the spec says.
+ * If it is in doubt where they point (`is_doubted`), wait until the leader has read them. */
 static struct sight look_at_records(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct outage_record *outage = &facts->state->services[service].outage;
@@ -269,8 +273,8 @@ static struct sight look_at_records(const struct facts *facts, uint32_t service)
     return sight;
 }
 
-/* If users are served again, stores the proof and the time in *ret, which ends the outage. If they
- * aren't served, may store the reason as a note. */
+/* If users are served again, stores the kind of evidence and the time in the log entry *ret, which
+ * will end the outage. If they aren't served, may store the reason in ret->notes. */
 static void note_users(const struct facts *facts, uint32_t service, struct outage_memory *memory,
                        struct command_outage *ret) {
     const struct service *s = &facts->state->services[service];

@@ -19,9 +19,10 @@ const struct node *facts_unsure_node(const struct facts *facts, const struct run
     return is_over ? NULL : run_silent_node(facts->state, run);
 }
 
-/* Returns why a node can't start the program that `command` runs. `report` is that node's report.
- * If the report lists no fault for the program, the program is missing, unless the report's list of
- * faults is full. */
+/* Returns the end of a warning about a node that can't start the program in the command line
+ * `command`. That is the cause which the node's `report` lists for the program. A program without a
+ * listed cause is missing, so the result is then advice to install it. But if the report's list is
+ * full, the cause may have been left out, and the result names both possibilities. */
 static const char *find_cause(const struct report *report, const char *command) {
     char text[URL_SIZE];
     char *words[URL_SIZE / 2];
@@ -70,8 +71,8 @@ static void append_lacking_nodes(const struct facts *facts, const struct run *ru
     }
 }
 
-/* A runbook's step may run its program on certain nodes. Returns a warning if none of those nodes
- * is up, or else NULL. */
+/* Only certain nodes are allowed to run the program of a runbook's step. Returns a warning if none
+ * of those nodes is up, or else NULL. */
 static json_t *no_node_warning(const struct state *state, const struct run *run, uint32_t step) {
     assert(step < run->step_count);
     const struct spec_run_step *what = &run->steps[step].what;

@@ -21,11 +21,11 @@
 #include "explain/preview.h"
 #include "explain/words.h"
 
-/* If a step `scale` is done within this time, its copies were running already. Such a step doesn't
- * show how long copies need to start. */
+/* If a step `scale` is done within this time, its copies (pods, tasks or instances) were running
+ * already. Such a step doesn't show how long copies need to start. */
 #define COPIES_WERE_RUNNING_MS 2000
-/* A part of an open move may take this much longer than expected before its time counts as
- * unknown. */
+/* A part of an open move, such as the promotion or the DNS change, may take this much longer than
+ * expected. After that, the estimate treats the part's remaining time as unknown. */
 #define GRACE_MS 5000
 
 static const struct {
@@ -54,9 +54,10 @@ static uint64_t larger(uint64_t a, uint64_t b) {
     return a > b ? a : b;
 }
 
-/* Returns the remaining time of a part that should take `expected_ms`, and has taken `spent_ms` so
- * far. The result is at least 1, because the part hasn't ended. It is PROMISE_UNKNOWN if the
- * expected time is unknown, or has been exceeded by more than GRACE_MS. */
+/* Returns the remaining time of a part of a move, such as the promotion, that should take
+ * `expected_ms`, and has taken `spent_ms` so far. The result is at least 1, because the part hasn't
+ * ended. It is PROMISE_UNKNOWN if the expected time is unknown, or has been exceeded by more than
+ * GRACE_MS. */
 static uint64_t left_ms(uint64_t expected_ms, uint64_t spent_ms) {
     if (expected_ms == PROMISE_UNKNOWN || spent_ms > expected_ms + GRACE_MS) {
         return PROMISE_UNKNOWN;
@@ -66,8 +67,8 @@ static uint64_t left_ms(uint64_t expected_ms, uint64_t spent_ms) {
 
 /* --- the start of copies --- */
 
-/* Returns whether, in the leader's last readings, region `to` already has as many ready copies as a
- * move of this kind would wait for. */
+/* Returns whether, in the leader's last readings, region `to` already has as many ready copies
+ * (pods, tasks or instances) as a move of this kind would wait for. */
 static bool has_copies(const struct facts *facts, uint32_t service, uint32_t to,
                        enum execution_kind kind) {
     const struct spec_service *spec = &facts->state->spec.services[service];
@@ -83,13 +84,14 @@ static bool has_copies(const struct facts *facts, uint32_t service, uint32_t to,
     return !capacity_is_cold(facts->state, service, to);
 }
 
-/* What the events in the state show about the time that a service's copies need to start. */
+/* What the events in the state show about the time that a service's copies (pods, tasks or
+ * instances) need to start. */
 struct starts {
-    /* The longest time that the copies have needed to start; 0 if no move has had to wait for
-     * them. */
+    /* The longest time that the copies (pods, tasks or instances) have needed to start; 0 if no
+     * move has had to wait for them. */
     uint64_t longest_ms;
-    /* When copies were last requested: by a move, or already by scaling up the standby during the
-     * suspicion before that move. */
+    /* When Noctua last asked for more copies (pods, tasks or instances): at the start of a move, or
+     * earlier, if it scaled up the standby as soon as it suspected the outage. */
     uint64_t asked_wall_ms;
 };
 
@@ -118,8 +120,9 @@ static struct starts measure_starts(const struct state *state, uint32_t service)
             raise = NULL;
         } else if (event->kind == EVENT_STEP_DONE && decided_wall_ms != 0) {
             /* The step `capacity` may end later than the steps `scale`, because it also waits until
-             * a cold standby passes its checks. But it counts only if a step `scale` has shown that
-             * copies started, because `capacity` also ends when it gives up waiting for them. */
+             * a cold standby (one that ran nothing) passes its checks. But `capacity` also ends
+             * when it gives up waiting. So its end counts only if a step `scale` has shown that
+             * copies (pods, tasks or instances) started. */
             bool scales = text_starts_with(event->subject, "scale-");
             have_started = have_started ||
                            (scales && event->wall_ms >= decided_wall_ms + COPIES_WERE_RUNNING_MS);
@@ -132,7 +135,8 @@ static struct starts measure_starts(const struct state *state, uint32_t service)
     return starts;
 }
 
-/* Returns how much longer a move would wait for its copies, or PROMISE_UNKNOWN. */
+/* Returns how much longer a move would wait for the copies (pods, tasks or instances) in region
+ * `to` to start, or PROMISE_UNKNOWN. */
 static uint64_t copies_ms(const struct facts *facts, uint32_t service, uint32_t to,
                           enum execution_kind kind) {
     const struct spec_service *spec = &facts->state->spec.services[service];
@@ -144,8 +148,9 @@ static uint64_t copies_ms(const struct facts *facts, uint32_t service, uint32_t 
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         limit_ms = larger(limit_ms, spec->capacity[c].ready_within_ms);
     }
-    /* Estimate from earlier moves. A time above `ready_within` gives no estimate: after that limit
-     * the move continues without its copies, but users aren't served yet. */
+    /* Estimate from how long the copies (pods, tasks or instances) needed to start in earlier
+     * moves. A time above the spec's `ready_within` gives no estimate: after that limit the move
+     * stops waiting for the copies, but users aren't served yet. */
     struct starts starts = measure_starts(facts->state, service);
     if (starts.longest_ms == 0 || starts.longest_ms > limit_ms) {
         return PROMISE_UNKNOWN;
@@ -182,7 +187,8 @@ static bool has_other_ttl(const struct facts *facts, uint32_t service) {
     return has;
 }
 
-/* Whether the primary server of one of the service's zones would die with the active region. */
+/* Whether the primary name server of one of the service's DNS zones would die with the active
+ * region. */
 static bool loses_server(const struct state *state, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];
     bool loses = false;
@@ -193,9 +199,9 @@ static bool loses_server(const struct state *state, uint32_t service) {
     return loses;
 }
 
-/* Returns the estimated time of every part, including the detection of the failure, for a move to
- * region `to` that hasn't begun. Starts with the times from the spec, and corrects them with the
- * state and the leader's readings. */
+/* Returns the estimated time of every part (detection of the failure, promotion, DNS and so on) of
+ * a move to region `to` that hasn't begun. Starts with the times from the spec, and corrects them
+ * with the state and the leader's readings. */
 static struct promise_times times_of_state(const struct facts *facts, uint32_t service, uint32_t to,
                                            enum execution_kind kind) {
     const struct state *state = facts->state;
@@ -204,7 +210,8 @@ static struct promise_times times_of_state(const struct facts *facts, uint32_t s
     bool by_latch = s->armed && spec_has_latch(spec) && to == spec->latch.region;
     struct promise_times times =
         promise_times_of_spec(spec, steady_confirm_ms(state, service), by_latch);
-    /* A lease that was granted under an earlier spec may be longer than this spec allows. */
+    /* A region's lease (its time-limited right to write) that was granted under an earlier spec may
+     * be longer than this spec allows. */
     times.ms[PART_LEASE] += elapsed_ms(spec->policy.lease_ms, s->longest_lease_ms);
     times.ms[PART_DEBTS] = waits_for_debts(s) ? PROMISE_UNKNOWN : 0;
     times.ms[PART_COPIES] = copies_ms(facts, service, to, kind);
@@ -215,16 +222,18 @@ static struct promise_times times_of_state(const struct facts *facts, uint32_t s
     return times;
 }
 
-/* Returns whether an automatic failover waits for the destination's copies before it cuts over,
- * that is, before it takes the lease and the primary from the active region. It waits if there is
- * no member to promote, or if the active region has errors but may still serve some users. */
+/* Returns whether an automatic failover waits for the destination's copies (pods, tasks or
+ * instances) before it cuts over, that is, before it takes the lease and the MongoDB primary from
+ * the active region. The failover waits if there is no replica set member to promote, or if the
+ * active region has errors but may still serve some users. */
 static bool cuts_over_after_copies(const struct state *state, uint32_t service) {
     uint32_t active = state->services[service].active;
     return !spec_has_promotion(&state->spec.services[service]) ||
            (errors_are_seen(state, service, active) && !region_is_silent(state, active));
 }
 
-/* Returns whether the service's open move puts its cut-over after the start of the copies. */
+/* Returns whether the service's open move waits for the destination's copies (pods, tasks or
+ * instances) to start before it cuts over, that is, takes the service from the active region. */
 static bool still_waits_for_copies(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     return execution->of_errors ||
@@ -248,8 +257,8 @@ struct promise promise_of_failover(const struct facts *facts, uint32_t service, 
     return promise_add_up(&times);
 }
 
-/* Returns the times of a move that has been decided. `kinds` has a bit for each kind of step that
- * the move still has to take. */
+/* Returns the estimated time of each part of a move that has been decided. `kinds` has a bit for
+ * each kind of step that the move still has to take. */
 static struct promise_times times_of_steps(const struct facts *facts, uint32_t service, uint32_t to,
                                            enum execution_kind kind, uint32_t kinds) {
     struct promise_times times = times_of_state(facts, service, to, kind);
@@ -287,8 +296,9 @@ static uint64_t step_spent_ms(const struct facts *facts, uint32_t service,
                               const struct step *step) {
     const struct execution *execution = &facts->state->services[service].execution;
     bool waits_for_copies = still_waits_for_copies(facts->state, service);
-    /* The leader's rule (core/rule.h) may deliberately delay a step of the cut-over. That delay
-     * isn't the step's own time, so count from when the step started. */
+    /* The leader may deliberately hold back a step of the cut-over, which takes the service from
+     * the old region (see core/rule.h). That delay isn't the step's own time, so count from when
+     * the step started. */
     bool was_ruled = execution->is_ruled && step_kinds[step->kind].move_stage == MOVE_CUTS_OVER;
     uint64_t since_wall_ms =
         larger(execution->start_wall_ms, was_ruled ? step->started_wall_ms : 0);
@@ -400,7 +410,7 @@ bool promise_of_move(const struct facts *facts, uint32_t service, struct promise
     struct promise_times times =
         times_of_steps(facts, service, execution->to, execution->kind, kinds);
     for (unsigned part = 0; part <= PART_SWITCH; part++) {
-        /* copies_ms has already subtracted the time since the copies were requested, so don't
+        /* copies_ms has already subtracted the time since the scale-up was requested, so don't
          * subtract the elapsed time from PART_COPIES again. */
         bool is_counted = part == PART_COPIES && times.ms[part] > 0;
         if (!is_counted && (times.ms[part] > 0 || spent_ms[part] > GRACE_MS)) {

@@ -70,8 +70,8 @@ static const char *find_login_trouble(const struct facts *facts, uint32_t node, 
         if (mongo_trouble_is_login(trouble)) {
             uint32_t fault = report->login_faults[service];
             if (fault == LOGIN_FAULT_NONE && text_equal(trouble, "key_encrypted")) {
-                /* Below feature level 4, reports have no login fault, and only the member's
-                 * `trouble` shows this cause. */
+                /* Below feature level 4, a node's report lacks `login_faults`. Only the member's
+                 * `trouble` then shows that the key file is encrypted. */
                 fault = LOGIN_FAULT_NO_PASSPHRASE;
             }
             return login_faults[fault < LOGIN_FAULT_COUNT ? fault : LOGIN_FAULT_NONE];
@@ -118,8 +118,8 @@ bool set_has_left_out(const struct mongo_facts *set, const char *host) {
 
 bool set_would_impose(const struct left_out *left_out, const struct mongo_view *view) {
     if (view->primary == NONE_INDEX) {
-        /* The danger of the member's return is that it makes the set roll back writes. A set
-         * without a primary accepts no writes, so report no danger. */
+        /* If a member that a forced config left out returns, the danger is that the replica set
+         * rolls back writes. A set without a primary accepts no writes, so report no danger. */
         return false;
     }
     const struct mongo_member *primary = &view->facts.members[view->primary];

@@ -11,8 +11,8 @@
 
 static const struct {
     const char *words;
-    /* True if the warning is about the check's effect on moves. Only a critical check has such an
-     * effect, so other checks don't get the warning. */
+    /* True if the warning says that the CloudWatch alarm could cause or block a move. Only a
+     * critical check can do that, so other checks don't get the warning. */
     bool is_only_for_critical;
 } wordings[SOURCE_DOUBT_COUNT] = {
     [SOURCE_ACTIONS_DISABLED] = {"the alarm's actions are disabled, but its state can still move "
@@ -53,8 +53,9 @@ static void name_check(const struct ready *ready, const struct spec_check *check
     }
 }
 
-/* Warns if the alarm of a critical check can stay in the state ALARM for longer than the confirm
- * window after the errors have stopped. A short burst of errors could then cause a failover. */
+/* Warns if, after the errors have stopped, the CloudWatch alarm of a critical check can stay in the
+ * state ALARM for longer than Noctua waits before a failover (`confirm`). A short burst of errors
+ * could then cause a failover. */
 static void add_long_hold(struct ready *ready, const struct spec_check *check,
                           const struct source_doubts doubts[REGION_MAX]) {
     uint64_t confirm_ms = ready->facts->state->spec.services[ready->service].policy.confirm_ms;
@@ -79,14 +80,16 @@ static void add_long_hold(struct ready *ready, const struct spec_check *check,
     }
 }
 
-/* Adds the warnings about one check's alarm. Regions with the same problem share one row. */
+/* Adds the warnings about one check's CloudWatch alarm. Regions with the same problem share one
+ * row. */
 static void add_alarm(struct ready *ready, const struct spec_check *check, uint32_t check_index) {
     const struct facts *facts = ready->facts;
     struct source_doubts doubts[REGION_MAX] = {0};
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         doubts[r] = facts->alarm_doubts(facts->readings_context, ready->service, r, check_index);
-        /* The warning that ALARM may only mean "no traffic" applies only to standbys in which the
-         * check runs. The active region (rehearsal->lost) does have traffic. */
+        /* The warning that a CloudWatch alarm may fire merely because the region gets no traffic
+         * applies only to standbys in which the check runs. The active region (rehearsal->lost)
+         * does have traffic. */
         if (r == ready->rehearsal->lost || check->standby == STANDBY_SKIP) {
             doubts[r].kinds &= ~(UINT32_C(1) << SOURCE_IDLE_ALARM);
         }

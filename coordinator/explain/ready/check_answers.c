@@ -7,8 +7,9 @@
 #include <assert.h>
 #include <inttypes.h>
 
-/* The two halves of the warning for each kind of doubt. `answer` describes the response that made
- * the check pass. `advice` says why that response proves too little, and what to do. */
+/* The two halves of the warning for each kind of doubt, which is a reason why a check might also
+ * pass while the application is dead. `answer` describes the response that made the check pass.
+ * `advice` says why that response proves too little, and what to do. */
 static const struct {
     const char *answer, *advice;
 } wordings[CHECK_DOUBT_COUNT] = {
@@ -35,8 +36,9 @@ static const struct {
                           "critical http or https check"},
 };
 
-/* Stores in ret[c] the doubt about check `c` in this region, if that doubt deserves a warning. The
- * other elements keep or get a kind that has no entry in `wordings`.
+/* Stores in ret[c] the doubt about check `c` in this region, if that doubt deserves a warning. A
+ * doubt is a reason why the check might also pass while the application is dead. The other elements
+ * of `ret` keep or get a kind that has no entry in `wordings`, and so cause no warning.
  *
  * A doubt usually needs no warning if another check of the region would notice a dead application.
  * Checks of Prometheus, CloudWatch or the replica set don't count for that, because they may not
@@ -66,8 +68,9 @@ static void find_doubts(const struct ready *ready, uint32_t region,
         }
     }
     for (uint32_t c = 0; c < service->check_count; c++) {
-        /* A reliable HTTP check makes up for any doubtful check. A reliable TCP check only makes up
-         * for another TCP check: next to an HTTP check, it often tests just a database or the same
+        /* If check `c` might miss a dead application, another check may still notice. A reliable
+         * HTTP check makes up for any check. A reliable TCP check only makes up for another TCP
+         * check, because next to an HTTP check, a TCP check often tests just a database or the same
          * proxy. */
         bool is_noticed = has_sound_http || (has_sound_tcp && ret[c].kind == DOUBT_CONNECTION);
         /* Warn only while all checks pass. A reliable check that would notice a dead application
@@ -79,8 +82,9 @@ static void find_doubts(const struct ready *ready, uint32_t region,
     }
 }
 
-/* Adds one row for the check's doubt in the region `first`, and in all later regions that have the
- * same doubt. Clears the doubts that the row covers. */
+/* Adds one warning that the check might also pass while the application is dead. The warning names
+ * the region `first`, and all later regions with the same reason ("doubt"). Clears their entries in
+ * `doubts`, so that they aren't reported again. */
 static void add_doubt(struct ready *ready, uint32_t check, uint32_t first,
                       struct check_doubt doubts[REGION_MAX][CHECK_MAX]) {
     const struct spec *spec = &ready->facts->state->spec;

@@ -12,7 +12,7 @@
 #define WHAT "public url"
 #define LIMIT "every region"
 
-/* For each kind of failure, the advice to give if the URL works for no node in that region. */
+/* For each kind of failure, the advice to give if `public_url` works for no node in that region. */
 static const char *const remedies[URL_OUTCOME_COUNT] = {
     [URL_NO_CA] = "put the file on every node, in PEM format",
     [URL_NO_LOOKUP] = "check the nodes' resolvers and `inspect.name_server`",
@@ -54,8 +54,9 @@ static uint32_t nodes_that_reach(const struct ready *ready, uint32_t region, enu
     return nodes;
 }
 
-/* Returns what the region must do with a request for the URL. The active region (rehearsal->lost)
- * must answer it. For a standby, the spec's key `standby` decides. */
+/* Returns what the region must do with a request for `public_url`. The active region
+ * (rehearsal->lost) must answer the request. For a standby, the spec's key `public_url.standby`
+ * decides. */
 static enum url_standby demand_of(const struct ready *ready, uint32_t region) {
     return region == ready->rehearsal->lost ? URL_STANDBY_UP : spec_of(ready)->public_url.standby;
 }
@@ -83,7 +84,8 @@ static bool some_region_has_address(const struct ready *ready, uint32_t node,
     return has;
 }
 
-/* Whether the node's finding is a fault that deserves a row. */
+/* Whether the node's request for `public_url` in the region failed in a way that `noctuactl ready`
+ * should warn about. */
 static bool is_fault(const struct ready *ready, uint32_t node, uint32_t region,
                      enum url_family family) {
     struct url_finding finding = finding_of(ready, node, region, family);
@@ -95,8 +97,8 @@ static bool is_fault(const struct ready *ready, uint32_t node, uint32_t region,
     }
     if (outcome == URL_NO_LOOKUP || outcome == URL_NO_ADDRESS) {
         /* It is fine for a service to have only IPv4 or only IPv6 addresses. So a missing address
-         * is a fault only if the other family has no address either, or if another region does have
-         * an address of this family. */
+         * is a fault only if the region has no address of the other IP version either, or if
+         * another region does have an address of this version. */
         return other.outcome <= URL_NO_ADDRESS || some_region_has_address(ready, node, family);
     }
     if (demand_of(ready, region) != URL_STANDBY_UP) {
@@ -176,7 +178,8 @@ static void add_fault(struct ready *ready, uint32_t region, enum url_family fami
     ready_add(ready, WHAT, document_take_line(&line), LIMIT, READY_WARNING);
 }
 
-/* Adds a row for each fault in the region. Nodes with the same finding share one row. */
+/* Adds a warning for each way in which the requests for `public_url` fail in the region. Nodes with
+ * the same result share one warning. */
 static void add_faults(struct ready *ready, uint32_t region, enum url_family family) {
     uint32_t node_count = ready->facts->state->node_count;
     uint32_t told = 0;
@@ -194,8 +197,8 @@ static void add_faults(struct ready *ready, uint32_t region, enum url_family fam
     }
 }
 
-/* Appends the result for a region that has no faults, such as "us-west-2 works over IPv4". Returns
- * false if the region should be tested, but no node has tried it yet. */
+/* Appends the result for a region in which `public_url` needs no warning, such as "us-west-2 works
+ * over IPv4". Returns false if the region should be tested, but no node has tried it yet. */
 static bool append_good_region(const struct ready *ready, uint32_t region, struct buffer *line) {
     const struct spec_public_url *url = &spec_of(ready)->public_url;
     enum url_standby demand = demand_of(ready, region);

@@ -29,8 +29,8 @@ void concern_offer(struct concern *concern, const char *purpose, const char *com
 }
 
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose) {
-    /* If the sentence would be too long, shorten `words` so that the whole command still fits. A
-     * truncated command would be useless. */
+    /* If the sentence would be too long, shorten `words` so that the suggested command line at its
+     * end still fits. A truncated command would be useless. */
     size_t taken = strlen(concern->sentence) + strlen(purpose) + strlen(concern->command) + 5;
     concern_say(concern->sentence, "%.*s",
                 taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words);

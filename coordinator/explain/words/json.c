@@ -1,4 +1,4 @@
-/* Makes JSON values and lists of choices. See explain/words.h. */
+/* Makes JSON values, and lists of advice for a person ("choices"). See explain/words.h. */
 #include "explain/words.h"
 
 #include <stdarg.h>

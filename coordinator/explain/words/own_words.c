@@ -13,10 +13,11 @@
 #define LETTERS CAPITALS "abcdefghijklmnopqrstuvwxyz"
 #define PLACEHOLDERS "#~!@&*^"
 #define LEFT_OUT "..."
-/* A message may contain a truncated name, but keeps at least this many of its characters. So a word
- * of at least this length also matches a name that begins with the word. */
+/* Code that writes a message may truncate a long name, such as a DNS name, but keeps at least this
+ * many characters. So a word of at least this length also matches any name that begins with the
+ * word. */
 #define CUT_NAME_MIN 40
-/* The most characters of the command in the suffix " [see COMMAND]". */
+/* If text is withheld, the result ends with " [see COMMAND]". COMMAND is cut to this length. */
 #define COMMAND_MAX 100
 
 static const struct phrase {
@@ -30,9 +31,9 @@ static const struct phrase {
 #undef ENDS
 };
 
-/* The progress of matching one message. `rest` is the part of the message that hasn't been matched
- * yet. `shown` holds the `length` bytes of output so far, without a terminating NUL. `left_out` is
- * true if some text has been withheld. */
+/* The progress of matching one message against the phrases that the HTTP port may show. `rest` is
+ * the part of the message that hasn't been matched yet. `shown` holds the `length` bytes of output
+ * so far, without a terminating NUL. `left_out` is true if some text has been withheld. */
 struct reading {
     const struct state *state;
     uint32_t service;
@@ -141,10 +142,11 @@ static void take(struct reading *reading, size_t length, bool is_shown) {
     reading->rest += length;
 }
 
-/* Finds the end of the text that the placeholder ^ withholds. `pattern` is the rest of the phrase
- * after the ^, and begins with literal text. Returns the offset of the last occurrence of that
- * literal text in `text`, or 0 if there is none. The first occurrence wouldn't be safe, because the
- * other system's text may contain the same words. */
+/* Finds the end of the text that matches the placeholder ^, which stands for any text of another
+ * system and is never shown. `pattern` is the rest of the phrase after the ^, and begins with
+ * literal text. Returns the offset of the last occurrence of that literal text in `text`, or 0 if
+ * there is none. The first occurrence wouldn't be safe, because the other system's text may contain
+ * the same words. */
 static size_t length_before(const char *text, const char *pattern) {
     size_t words = strcspn(pattern, PLACEHOLDERS);
     size_t length = strlen(text);
@@ -181,7 +183,8 @@ static bool read_phrase(struct reading *reading, const char *pattern) {
 }
 
 /* Consumes the phrase that matches the longest part of the remaining message. Returns true if
- * another phrase may follow, which is so after a LEADS phrase. */
+ * another phrase may follow, which own_words.def allows by listing the consumed phrase with
+ * LEADS. */
 static bool read_longest_phrase(struct reading *reading) {
     struct reading best = *reading;
     bool leads = false;

@@ -23,7 +23,8 @@ enum check_doubt_kind {
 
 struct check_doubt {
     enum check_doubt_kind kind;
-    /* The status that was received, or the error that `expect` would accept; 0 for a TCP check. */
+    /* The HTTP status that the probe received, or the error status that the check's key `expect`
+     * would accept; 0 for a TCP check. */
     uint32_t http_status;
 };
 

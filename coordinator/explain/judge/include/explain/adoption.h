@@ -14,20 +14,21 @@
 struct adoption_verdict {
     enum {
         ADOPTION_CLEAR,
-        ADOPTION_UNCLEAR, /* the clues aren't enough, so a person must name the region */
+        ADOPTION_UNCLEAR, /* the targets show no clear region, so a person must name one */
         /* A target has a fence that was written by a stranger: another group with this group's
          * name, such as one from a second recovery. A person may choose to adopt the service
          * anyway. */
         ADOPTION_OF_STRANGER,
-        /* A target has the fence of a newer incarnation of the group. This group must not replace
-         * that fence. */
+        /* A target has the fence of a newer incarnation of the group, which a later recovery has
+         * created. This group must not replace that fence. */
         ADOPTION_OVERTAKEN,
     } kind;
-    uint32_t fitting; /* the regions that fit all clues, as bits */
+    uint32_t fitting; /* the regions that agree with all readings of the targets, as bits */
     /* The region in which to adopt the service. Unless `kind` is ADOPTION_CLEAR, it is only a
      * suggestion. */
     uint32_t region;
-    /* The clues as text, such as "records: us-west-2; primary: us-west-2". */
+    /* What each source shows about the service's region, as text, such as "records: us-west-2;
+     * primary: us-west-2". */
     char found[CONCERN_TEXT_SIZE];
     /* Unless `kind` is ADOPTION_CLEAR, `why` says why Noctua can't decide by itself, and `command`
      * is the command with which a person can decide. `command` is "" if there is no such
@@ -35,7 +36,8 @@ struct adoption_verdict {
     char why[CONCERN_TEXT_SIZE], command[ADVICE_SIZE];
 };
 
-/* Decides from the clues in `found` where the service should be adopted. */
+/* Decides in which region the service should be adopted. `found` has what the leader has read from
+ * DNS, the latch and the replica set about where the service runs. */
 void adoption_judge(const struct state *state, uint32_t service, const struct whereabouts *found,
                     struct adoption_verdict *ret);
 

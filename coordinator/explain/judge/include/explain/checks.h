@@ -21,8 +21,8 @@ json_t *document_worst_check(const struct facts *facts, uint32_t service, uint32
 void document_append_unmade_checks(const struct facts *facts, uint32_t service, bool with_set,
                                    json_t *sentences);
 
-/* Finds the region's worst check, and returns the opinion, from a node's report, that names it. The
- * worst check is the one that has been failing longest on any node. If no check fails, it is a
+/* Returns the opinion (one node's view of the region's health) that names the region's worst check.
+ * The worst check is the one that has been failing longest on any node. If no check fails, it is a
  * check that some node can't carry out at all. Returns NULL if there is neither. */
 const struct report_opinion *facts_worst_opinion(const struct facts *facts, uint32_t service,
                                                  uint32_t region);
@@ -31,8 +31,8 @@ const struct report_opinion *facts_worst_opinion(const struct facts *facts, uint
  * the probes that will give it an opinion. */
 bool facts_node_is_probing(const struct facts *facts, uint32_t node, uint32_t service,
                            uint32_t region);
-/* Returns whether some node's opinion of the region isn't committed yet, but will be without any
- * action by a person. A caller then only has to wait. */
+/* Returns whether some node's opinion of the region's health isn't in the Raft log yet, but will
+ * get there without any action by a person. The caller then only has to wait for the probes. */
 bool facts_awaits_probes(const struct facts *facts, uint32_t service, uint32_t region);
 
 /* Returns the JSON array [{region, check, percent, day_percent}], with an entry for each region in

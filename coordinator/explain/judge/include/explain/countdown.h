@@ -16,16 +16,18 @@ enum countdown_event {
 struct countdown {
     enum countdown_event event;
     uint32_t to;
-    /* The time until the confirm window ends is a range, because it depends on how the region
-     * fails. If the region refuses the probes at once, the window lasts as long as the spec's
-     * `confirm`, and ends in `soonest_ms`. A veto must arrive before then. If the probes hang until
-     * their timeout, the window may end as late as `latest_ms`. Both times are 0 if this node
-     * doesn't know them. */
+    /* The confirm window is the time for which a region must stay down before a failover. Its
+     * remaining time is a range, because the window's length depends on how the region fails. If
+     * the region refuses the probes at once, the window lasts as long as the spec's `confirm`, and
+     * ends in `soonest_ms`. A veto must arrive before then. If the probes hang until their timeout,
+     * the window may end as late as `latest_ms`. Both times are 0 if this node doesn't know
+     * them. */
     uint64_t soonest_ms, latest_ms;
 };
 
-/* Stores the outage's countdown in *ret. Returns false if something blocks the failover, so that
- * there is no countdown. Call outage_say_why to learn what blocks it. */
+/* Stores in *ret what Noctua will do about the outage, and how soon. Returns false if something
+ * blocks the failover, so that there is no countdown. Call outage_say_why to learn what blocks
+ * it. */
 bool countdown_of_outage(const struct facts *facts, const struct outage *outage,
                          struct countdown *ret);
 /* Like countdown_of_outage, but also returns false if the service has no outage. */

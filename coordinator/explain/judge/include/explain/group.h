@@ -52,12 +52,12 @@ struct target_facts facts_read_target(const struct facts *facts, uint32_t servic
 /* Returns whether `status` should show the service as "moving". That is normally so whenever the
  * service has an open operation. One exception is when the active region is suspected of being
  * down, and an automatic failover would be allowed to replace that operation. The other is an
- * adoption that stays open only to write its fences. */
+ * adoption that has taken effect, and stays open only to write its fences to the targets. */
 bool service_is_shown_moving(const struct service *service);
 
-/* Returns how long the service's confirm window has been open, or UINT64_MAX if that is unknown.
- * The leader returns the time that a majority of the nodes has measured. Another node returns the
- * time that it has measured itself. */
+/* Returns how much of the confirm window (the wait between suspecting a region and failing over)
+ * has passed, or UINT64_MAX if that is unknown. The leader returns the time that a majority of the
+ * nodes has measured. Another node returns the time that it has measured itself. */
 uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service);
 
 enum clock_trouble {

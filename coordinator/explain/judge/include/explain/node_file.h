@@ -11,24 +11,24 @@
 
 struct node_file_trouble {
     char what[NODE_FILE_TEXT_SIZE]; /* what is wrong: a sentence without its full stop */
-    /* What to do about it, also without a full stop. If there is a `command`, it is shown after
-     * this text. */
+    /* What a person should do about the problem, without a full stop. If there is a `command`, it
+     * is shown after this text. */
     char cure[NODE_FILE_TEXT_SIZE];
     char command[ADVICE_SIZE]; /* "" if there is none */
 };
 
-/* Returns the region that the node's file names, if it differs from the region that the group's
- * state has for the node. Returns NULL if the two agree, or if this node has no report from that
- * node. */
+/* Returns the region that the node's noctuad.yaml names, if that region differs from the region
+ * that the group's state has for the node. Returns NULL if the two agree, or if this node has no
+ * report from that node. */
 const char *node_file_other_region(const struct facts *facts, uint32_t node);
 
 /* Returns the index of a node from which this node doesn't hear, or NONE_INDEX if it hears from
- * all. The group may accept the regions in the nodes' files only while all nodes are heard, because
- * the region in a silent node's file may have been corrected too. */
+ * all. A person may make the group take over corrected regions from the nodes' noctuad.yaml files
+ * only while all nodes are heard, because a silent node's file may have been corrected too. */
 uint32_t node_file_find_unheard(const struct facts *facts);
 
-/* Checks the node's file. If there is a problem, describes the first problem in *ret and returns
- * true. */
+/* Checks the node's noctuad.yaml against the group's state. If there is a problem, describes the
+ * first problem in *ret and returns true. */
 bool node_file_judge(const struct facts *facts, uint32_t node, struct node_file_trouble *ret);
 
 /* Like node_file_judge, but for callers that list the problems of all nodes. To avoid duplicates,

@@ -12,7 +12,8 @@
 #include "base/arena.h"
 #include "explain/facts.h"
 
-/* Holds the filtered facts. This struct contains pointers to itself, so don't copy or move it after
+/* Holds a copy of the facts that is safe for the public HTTP port, because text from other systems
+ * is filtered out. This struct contains pointers to itself, so don't copy or move it after
  * open_facts_init. */
 struct open_facts {
     struct facts facts;
@@ -21,31 +22,33 @@ struct open_facts {
     struct set_checks *checks[SERVICE_MAX];
 };
 
-/* Makes the filtered copy of `full`, and returns it. The copy is valid until open_facts_finish. */
+/* Returns a copy of `full` for the public HTTP port, without the texts from other systems, which
+ * may contain secrets. The copy is valid until open_facts_finish. */
 const struct facts *open_facts_init(struct open_facts *open, const struct facts *full);
 void open_facts_finish(struct open_facts *open);
 
 /* DETAIL_OF returns the `detail` of a step of the service's last operation, and DETAIL_OF_RUN
- * returns that of a run's step. If the facts are for the HTTP port, the text is reduced to Noctua's
- * own words. For noctuactl and for messages, the text is complete. The result is valid until the
- * enclosing block ends. */
+ * returns that of a run's step. If the facts are for the HTTP port, quotations from other systems
+ * are removed, because they may contain secrets. For noctuactl and for messages, the text is
+ * complete. The result is valid until the enclosing block ends. */
 #define DETAIL_OF(facts, service, step)                                                            \
     open_facts_detail((facts), (service), (step), (char[REASON_SIZE]){""})
 #define DETAIL_OF_RUN(facts, run, step)                                                            \
     open_facts_run_detail((facts), (run), (step), (char[REASON_SIZE]){""})
 
-/* The functions behind the two macros. `room` is the buffer for the reduced text. */
+/* The functions behind DETAIL_OF and DETAIL_OF_RUN. `room` is the buffer for the filtered text. */
 const char *open_facts_detail(const struct facts *facts, uint32_t service, const struct step *step,
                               char room[REASON_SIZE]);
 const char *open_facts_run_detail(const struct facts *facts, const struct run *run,
                                   const struct run_step *step, char room[REASON_SIZE]);
 
-/* Calls own_words for a message about the run with this number. If text is withheld, the result
- * refers to `noctuactl runs`. */
+/* Filters a message about the runbook's run with this number, so that the HTTP port may show it
+ * (see own_words). If text is withheld, the result tells the reader to run `noctuactl runs`. */
 const char *own_words_of_run(const struct state *state, uint64_t number, const char *message,
                              char ret_text[REASON_SIZE]);
-/* Calls own_words for a message about a step of the service's operation with this epoch. If text is
- * withheld, the result refers to `noctuactl history`. */
+/* Filters a message about a step of the service's operation with this epoch, so that the HTTP port
+ * may show it (see own_words). If text is withheld, the result tells the reader to run `noctuactl
+ * history`. */
 const char *own_words_of_step(const struct state *state, const char *service, uint64_t epoch,
                               const char *message, char ret_text[REASON_SIZE]);
 

@@ -23,10 +23,11 @@ void operation_say_wait(const struct facts *facts, uint32_t service, char text[C
 void operation_say_under_way(const struct facts *facts, uint32_t service,
                              char text[CONCERN_TEXT_SIZE]);
 
-/* Writes the command that adopts the service in region `to`. If a gate would fail, as during a
- * veto, a pause or a maintenance, the command has --skip for that gate. If `to` is NONE_INDEX, the
- * command names a region only if it needs --skip. If the adoption would be refused even with
- * --skip, writes a `noctuactl explain` command instead, which shows the reason. */
+/* Writes to `command` the noctuactl command line that adopts the service in region `to`. If a gate
+ * would fail, as during a veto, a pause or a maintenance, the command has --skip for that gate. If
+ * `to` is NONE_INDEX, the command names a region only if it needs --skip. If the adoption would be
+ * refused even with --skip, writes a `noctuactl explain` command instead, which shows the
+ * reason. */
 void operation_advise_adoption(const struct facts *facts, uint32_t service, uint32_t to,
                                char command[CONCERN_TEXT_SIZE]);
 

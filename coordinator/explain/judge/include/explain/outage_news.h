@@ -13,25 +13,27 @@
 #include "explain/facts.h"
 
 /* How long the leader waits for a usable result from `public_url` or the name servers, before it
- * falls back on weaker evidence. This wait isn't added to the recorded duration of the outage. */
+ * judges by weaker evidence, such as the zones' records, whether an outage has ended. This wait
+ * isn't added to the recorded duration of the outage. */
 #define OUTAGE_PROOF_WITHIN_MS 30000
 
 /* What the leader keeps about one service between calls of outage_find_news. The struct is all zero
  * when the leader's term begins. Times without "wall" in their name are on CLOCK_BOOTTIME. */
 struct outage_memory {
-    /* `may_end_wall_ms` is a copy of the same field of struct outage_record, and `since_ms` is when
-     * this leader first saw that value. */
+    /* `may_end_wall_ms` is the earliest time at which the outage can have ended, copied from struct
+     * outage_record, and `since_ms` is when this leader first saw that value. */
     uint64_t may_end_wall_ms, since_ms;
     /* When the leader last had evidence that users weren't served, or `since_ms` if that is later.
      * The wait of OUTAGE_PROOF_WITHIN_MS starts at this time. */
     uint64_t answered_ms;
     /* Since when the name servers have been answering with the active region; 0 if they aren't. */
     uint64_t right_ms;
-    uint64_t noted_ms; /* when this leader last noted why users aren't served */
+    /* When this leader last proposed a log entry that says why users aren't served. */
+    uint64_t noted_ms;
 };
 
 /* Returns true if there is something new to record about the service's open outage. *ret is then
- * the entry to propose. Call this function only with the leader's facts. */
+ * the Raft log entry to propose. Call this function only with the leader's facts. */
 bool outage_find_news(const struct facts *facts, uint32_t service, struct outage_memory *memory,
                       struct command_outage *ret);
 

@@ -19,8 +19,8 @@ void document_list_hosts(const struct mongo_facts *facts, uint32_t bits, struct 
 void document_loss_line(const struct mongo_view *view, const struct mongo_verdict *verdict,
                         struct buffer *line);
 
-/* Returns the warnings about a move that leaves out members which a person has declared dead.
- * Returns JSON null for any other move. */
+/* Returns the warnings about a move that forces a new config on the replica set, without the
+ * members which a person has declared dead. Returns JSON null for any other move. */
 json_t *document_forced(const struct facts *facts, const struct move_preview *preview);
 
 /* Appends a list of the replica set's members in the form that an operator types: "us-east-1,
@@ -34,9 +34,9 @@ uint32_t document_members_by_region(const struct state *state, const struct mong
  * each region a command to paste, and the writes that may be lost. Otherwise returns false, and
  * appends nothing.
  *
- * A set that has lost its majority always keeps the service from moving. A second case is only
- * considered if `is_calm` is false, which means that a move is wanted now. In that case the
- * destination of `move` has no member that is up to date enough to be promoted. */
+ * A set that has lost its majority always keeps the service from moving. A second obstacle is only
+ * considered if `is_calm` is false, which means that a move is wanted now: the destination of
+ * `move` has no member that is up to date enough to be promoted. */
 bool document_append_set_choices(const struct facts *facts, const struct move_preview *move,
                                  bool is_calm, json_t *choices);
 
@@ -47,8 +47,9 @@ bool document_append_old_side_choices(const struct facts *facts, uint32_t servic
                                       const struct mongo_view *view, json_t *choices);
 
 /* If the service's last operation sent a forced reconfiguration whose result is unknown, appends to
- * `choices` how a person can find out whether it took effect, and how to continue in either case.
- * Returns false, and appends nothing, if that operation is still open or had no such step. */
+ * `choices` how a person can find out whether the reconfiguration took effect, and how to continue
+ * in either case. Returns false, and appends nothing, if that operation is still open or had no
+ * such step. */
 bool document_append_choices_after_force(const struct facts *facts, uint32_t service,
                                          json_t *choices);
 

@@ -40,8 +40,8 @@ struct concern {
     /* The alarm is only sent once the concern has lasted this long without a break. */
     uint32_t page_after_ms;
     /* A number that rises when something new happens while the alarm is open, such as the epoch of
-     * the latest repair. Normally an alarm pages people only once. It pages them again if this
-     * number is greater than it was when the alarm last paged. */
+     * the latest repair. Normally an alarm pages people only once. The alarm pages them again if
+     * this number has risen since the last page. */
     uint64_t news;
     /* True if a person has rejected or vetoed the failover for this outage. That person knows about
      * the outage already. So this concern's alarm is only sent if no other alarm has been sent for
@@ -71,7 +71,8 @@ struct concern {
  * off. */
 void concern_say(char text[CONCERN_TEXT_SIZE], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* Sets the concern's command. Make `command` with the macro ADVICE (base/advice.h). */
+/* Sets the command line that the concern suggests to the operator. Make `command` with the macro
+ * ADVICE (base/advice.h). */
 void concern_advise(struct concern *concern, const char *command);
 /* Appends a suggested command to concern->sentence, in the form ". PURPOSE: COMMAND", as in ". To
  * stop it: noctuactl cancel shop". If `purpose` is "", the form is ": COMMAND". The function also

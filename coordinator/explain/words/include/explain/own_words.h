@@ -11,15 +11,16 @@
 
 #include "core/state.h"
 
-#define OWN_CODE_MAX 48 /* the most characters in another system's error code */
-/* The most characters in a number or a duration that is shown. */
+#define OWN_CODE_MAX 48 /* the longest error code of another system that the HTTP port shows */
+/* The most characters in a number or a duration that the HTTP port shows of a message. */
 #define OWN_DIGITS_MAX 7
 
-/* Writes the part of `message` that may be shown to `ret_text`, and returns `ret_text`. Names that
- * belong to the service with the index `service`, such as its records and zones, may be shown too;
- * pass NONE_INDEX for no service. If anything is withheld, the text ends with "[see COMMAND]", so
- * `command` should be a command that shows the whole message. The text is empty only if the message
- * is empty. */
+/* Writes the part of `message` that the public HTTP port may show into `ret_text`, and returns
+ * `ret_text`. Text quoted from other systems is withheld, because it may contain secrets. Names
+ * that belong to the service with the index `service`, such as its records and zones, may be shown
+ * too; pass NONE_INDEX for no service. If anything is withheld, the text ends with "[see COMMAND]",
+ * so `command` should be a command that shows the whole message. The text is empty only if the
+ * message is empty. */
 const char *own_words(const struct state *state, uint32_t service, const char *message,
                       const char *command, char ret_text[REASON_SIZE]);
 
