@@ -18,7 +18,8 @@
 /* The groups that have saved settings. */
 struct saved {
     char root[PATH_MAX];
-    /* Their names as a list, such as "prod, staging". The list is cut off if it is too long. */
+    /* The groups' names as a list, such as "prod, staging". The list is cut off if it is too
+     * long. */
     char names[LISTED_SIZE];
     uint32_t count;
 };

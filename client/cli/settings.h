@@ -28,7 +28,8 @@ struct settings {
     struct error error;
 };
 
-/* Returns the directory that holds the saved groups. It may not exist. */
+/* Returns the directory that holds each group's saved settings. That directory may not exist
+ * yet. */
 enum error_code settings_root(char ret_path[PATH_MAX], struct error *error);
 
 /* Returns true if it is certain that the chosen TLS directory has no user certificate that this

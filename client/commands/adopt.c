@@ -1,6 +1,7 @@
-/* `adopt --all` adopts every service that isn't adopted yet, each in the region where it currently
- * runs. The leader finds the regions, and this file sends the same requests as `adopt SERVICE`. The
- * command saves no state, so it can be interrupted and run again at any point.
+/* `adopt --all` adopts (puts under Noctua's control) every service that isn't adopted yet, each in
+ * the region where it currently runs. The leader finds the regions, and this file sends the same
+ * requests as `adopt SERVICE`. The command saves no state, so it can be interrupted and run again
+ * at any point.
  *
  * One JSON document, with a row for each service, tracks the progress. A row's `state` starts as
  * "planned", "skipped", "released" or "waits", and is updated from the leader's later answers.
@@ -15,9 +16,9 @@
 #include "views/views.h"
 
 #define LOOK_EVERY_MS 200
-/* When every adoption is far enough for its service to be moved, but some targets still lack the
- * new fence, the command stops waiting after this long without progress. The user's next command
- * may be an urgent failover. */
+/* How long `adopt --all` keeps waiting without progress once all services can be moved, but some
+ * zones or other targets still lack this group's fence (the marker that makes a target refuse
+ * outdated requests). The wait is short because the user may urgently need to fail over next. */
 #define QUIET_MS 3000
 
 static json_t *rows_of(const json_t *document) {
@@ -120,9 +121,9 @@ static int ask_for_plan(struct session *session, json_t **ret_document) {
 }
 
 /* Asks the leader to adopt the service in `row`. The request carries the plan's hash, so the leader
- * refuses it if the plan differs from the one that the user saw. A refusal is recorded in the row
- * and returns EXIT_DONE, so that the other services are still adopted. Only a request that gets no
- * answer from the group returns a failure. */
+ * refuses the request if the plan differs from the one that the user saw. After a refusal, the
+ * function records it in the row and returns EXIT_DONE, so that the other services are still
+ * adopted. Only a request that gets no answer from the group returns a failure. */
 static int begin_adoption(struct session *session, json_t *row) {
     Noctua__MoveRequest move = NOCTUA__MOVE_REQUEST__INIT;
     move.kind = NOCTUA__MOVE_REQUEST__KIND__ADOPT;
@@ -247,8 +248,8 @@ int run_adopt_all(const struct options *options) {
         return complain_with(EXIT_USAGE, "adopt takes --to, --skip and --plan-hash with a SERVICE. "
                                          "With --all, it finds each service's region");
     }
-    /* A repeated command needs no request ID, because the group's state shows which adoptions an
-     * earlier run began. */
+    /* Send no request ID. The ID isn't needed to repeat `adopt --all` safely, because the group's
+     * state shows which adoptions an earlier run began. */
     own.id = NULL;
     int status = ask_for_plan(&session, &document);
     status = status == EXIT_DONE ? confirm_and_adopt(&session, document) : status;

@@ -1,7 +1,8 @@
 /* `approve --from REGION` approves the failovers that wait because of that region's outage. It
- * shows them, asks once, and then sends each service's ordinary approval. So the group checks each
- * service's gates and the user's rights as usual. The command keeps no state: if it is run again,
- * it finds the services that still wait. */
+ * lists those failovers, asks for confirmation once, and then sends each service's ordinary
+ * approval. So the group checks each service's gates (the safety conditions of a move) and the
+ * user's rights as usual. The command keeps no state: if it is run again, it finds the services
+ * that still wait. */
 #include <stdio.h>
 
 #include "base/advice.h"
@@ -288,8 +289,8 @@ int run_approve_from(const struct options *options) {
     struct options own = *options;
     struct session session = {.options = &own};
     int result = EXIT_INTERNAL;
-    /* A repeated command needs no request ID, because the group's status shows which moves an
-     * earlier run approved. */
+    /* Send no request ID. The ID isn't needed to repeat `approve --from` safely, because the
+     * group's status shows which moves an earlier run approved. */
     own.id = NULL;
     json_t *status = ask_status(&session, &result);
     if (result == EXIT_DONE) {

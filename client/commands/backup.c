@@ -1,5 +1,6 @@
-/* `noctuactl backup` downloads a backup file from the leader in parts, and verifies it. Nothing is
- * written until the whole file has arrived, so a failure can't damage an earlier backup. */
+/* `noctuactl backup` downloads a backup of the group's own state from the leader in parts, and
+ * verifies the file. Nothing is written until the whole file has arrived, so a failure can't damage
+ * an earlier backup. */
 #include <inttypes.h>
 #include <libgen.h>
 #include <stdlib.h>
@@ -15,8 +16,9 @@
 #include "codec/backup_codec.h"
 #include "commands.h"
 
-/* How often the download may be started. It must start over after a change of leader, because the
- * new leader doesn't have the file that the old leader was sending. */
+/* How many times noctuactl tries to download the backup of the group's state. The download must
+ * start over after a change of leader, because the new leader doesn't have the file that the old
+ * leader was sending. */
 #define TRIES 3
 
 /* --- fetching --- */

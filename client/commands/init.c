@@ -32,8 +32,9 @@ struct new_directory {
 
 struct init {
     struct init_group group;
-    /* The bundle of the node that is being written. Its secrets are the same for all nodes. Its
-     * configuration and TLS files are replaced for each node. */
+    /* The bundle (configuration, TLS files and secrets) of the node whose files are being written.
+     * The secrets are the same for all nodes. The configuration and TLS files are replaced for each
+     * node. */
     struct bundle bundle;
     struct new_directory out, settings;
     char pki_path[PATH_MAX];
@@ -103,8 +104,8 @@ static enum error_code choose_places(const struct options *options, struct init 
 }
 
 /* Chooses the name for the admin's certificate: the user's login if that is a valid name, and
- * otherwise "admin". The login is preferred because the group's history records this name with each
- * command. */
+ * otherwise "admin". The login is preferred because the group's history records the certificate's
+ * name with each command that the admin sends. */
 static void choose_admin(struct init *init) {
     const struct passwd *user = getpwuid(geteuid());
     bool fits = user != NULL && text_is_name(user->pw_name, NAME_SIZE - 1);
@@ -187,8 +188,9 @@ static enum error_code issue_node(struct init *init, const struct init_node *nod
     return code;
 }
 
-/* Checks the bundle with the parser that `noctuad install` uses, so that an unusable bundle is
- * noticed before anybody copies it to a machine. */
+/* Checks a node's bundle (its configuration, TLS files and secrets in one file) with the parser
+ * that `noctuad install` uses, so that an unusable bundle is noticed before anybody copies it to a
+ * machine. */
 static enum error_code check_bundle(const struct bundle *bundle, struct error *error) {
     struct buffer text;
     struct yaml_tree tree = {NULL, NULL};

@@ -46,8 +46,8 @@ void init_write_config(const struct init_group *group, const struct init_node *n
 void init_write_values(const struct init_group *group, const struct init_node *node,
                        const struct bundle *bundle, struct buffer *out);
 void init_write_secrets(const struct bundle *bundle, struct buffer *out);
-/* `key_name` is the name of a secret. A commented-out line of the generated spec suggests that
- * secret as the key for the user's own name server. */
+/* Appends the initial spec. `key_name` is the name of a secret file. A commented-out line of the
+ * spec suggests that file as the TSIG key, which signs updates to the user's own name server. */
 void init_write_spec(const struct init_group *group, const char *key_name, struct buffer *out);
 
 #endif

@@ -185,7 +185,7 @@ static uint32_t count_nodes_in(const struct init_group *group, const char *regio
     return count;
 }
 
-/* Fills in group->regions, and checks that the group can still decide after the loss of any one
+/* Fills in group->regions, and checks that the group still has a quorum after the loss of any one
  * region. */
 static enum error_code check_regions(struct init_group *group, struct error *error) {
     group->region_count = 0;
@@ -215,8 +215,9 @@ static enum error_code check_regions(struct init_group *group, struct error *err
     return ERROR_OK;
 }
 
-/* Chooses the default control hosts: the endpoints of AWS STS in two regions where the group has no
- * node. Chooses none unless all of the group's regions are in AWS's standard partition. */
+/* Chooses the default control hosts, which a node probes to test its own network. They are the
+ * endpoints of AWS STS in two regions where the group has no node. Chooses none unless all of the
+ * group's regions are in AWS's standard partition. */
 static void choose_control(struct init_group *group) {
     /* These regions are enabled in every AWS account. The list is long enough to leave two regions
      * even if every node is in a different one of them. */

@@ -25,9 +25,9 @@ static const char *yaml_word(const char *name, char text[WORD_SIZE]) {
     return text;
 }
 
-/* Writes the key `listen`, unless its defaults already suit the node's address. Except on loopback,
- * the node listens for peers and operators on all of its machine's addresses, because with NAT the
- * address that its peers use may not be a local one. */
+/* Writes the key `listen` of a node's configuration, unless the key's defaults already suit the
+ * node's address. Except on loopback, the node listens for peers and operators on all of its
+ * machine's addresses, because with NAT the address that its peers use may not be a local one. */
 static void write_listen(const struct config_address *address, struct buffer *out) {
     struct config_address own = *address;
     struct config_address http = {"127.0.0.1", address->port};

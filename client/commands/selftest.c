@@ -43,8 +43,9 @@ static void view_test_report(const json_t *report, FILE *out) {
     table_show(table, out);
 }
 
-/* Prints the report. Its notes are printed separately, as error messages. They name the zone and
- * quote the DNS provider, and the report must be safe to paste into a public bug report. */
+/* Prints the report. Its notes are printed separately, as error messages, because they name the
+ * zone and quote the DNS provider, while the report itself must be safe to paste into a public bug
+ * report. */
 static void show_report(const struct options *options, const struct answer *answer) {
     const json_t *notes = json_object_get(answer->document, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {

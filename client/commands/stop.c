@@ -1,9 +1,9 @@
 /* `noctuactl nodes prepare-stop` waits until a node can be stopped without harm to the group.
  *
- * The leader's answers only show its own links to the other nodes. If the node to be stopped is the
- * leader, the remaining nodes will need their links to each other, and those may be down. So the
- * command first transfers the leadership to another node, and then checks the new leader's
- * links. */
+ * The leader's answers only show its own connections to the other nodes. If the node to be stopped
+ * is the leader, the remaining nodes will need their connections to each other, and those may be
+ * down. So the command first transfers the leadership to another node, and then checks the new
+ * leader's connections. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -16,10 +16,11 @@
 #define LOOK_EVERY_MS 250
 /* The node is safe to stop only after no obstacle has been found for this long. The leader
  * considers a node's report current for 2 s, so after this time every other voter must have sent a
- * report since the command began. */
+ * report since `prepare-stop` began. */
 #define STEADY_MS 3000
-/* A node's last report may be 2 s old. So the log index in that report is compared with the index
- * that the leader had this many polls ago, and not with the leader's current index. */
+/* To tell whether a node has caught up, its reported log index is compared with the index that the
+ * leader had this many polls ago. The leader's current index would be too strict, because the
+ * node's last report may be 2 s old. */
 #define LOOKS_KEPT 9
 #define TOLD_MAX 64
 
@@ -55,8 +56,8 @@ static bool ask_leader(struct stop_wait *wait, Noctua__Request *request, json_t 
         wait->failure = error.code == ERROR_DENIED ? complain(&error) : EXIT_DONE;
         return false;
     }
-    /* A leader that runs the first release doesn't support the query `runs`. Such a leader has no
-     * runs either, so treat its NOT_SUPPORTED as an empty answer. */
+    /* A leader that runs the first release doesn't support the query `runs`. Such a leader runs no
+     * runbooks either, so treat its NOT_SUPPORTED as an empty answer. */
     int status = text_equal(reply->error_code, "NOT_SUPPORTED") && !is_command
                      ? EXIT_DONE
                      : (int)reply->exit_code;

@@ -56,9 +56,10 @@ static struct stop_obstacle check_group(const json_t *rows, const json_t *own, c
     return none;
 }
 
-/* Checks that another voter is healthy and has applied the log up to `applied_index`. The role
- * "follower" isn't enough, because the leader still shows that role for a few seconds after a
- * node's last report. So the voter must also have a working link and a current report. */
+/* Checks that the voting node in `row`, which is to keep running, is healthy and has applied the
+ * log up to `applied_index`. The role "follower" isn't enough, because the leader still shows that
+ * role for a few seconds after a node's last report. So the voter must also have a working
+ * connection to the leader and a current report. */
 static struct stop_obstacle check_voter(const json_t *row, uint64_t applied_index) {
     const char *name = field_text(row, "name");
     if (field_true(row, "disk_is_full")) {
@@ -95,8 +96,8 @@ static struct stop_obstacle check_service(const json_t *row) {
     return none;
 }
 
-/* Reports an obstacle if the run is executing a program on `node`. If the node runs in a container,
- * stopping the node would kill that program. */
+/* Reports an obstacle if this run of a runbook is executing a program on `node`. If the node runs
+ * in a container, stopping the node would kill that program. */
 static struct stop_obstacle check_run(const json_t *run, const char *node) {
     const json_t *step = json_array_get(json_object_get(run, "steps"), field_u64(run, "step") - 1);
     if (has(run, "phase", "running") && has(step, "node", node)) {

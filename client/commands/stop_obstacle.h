@@ -17,7 +17,7 @@ struct stop_documents {
 
 enum stop_cause {
     STOP_SAFE,
-    /* The next two causes are permanent, so the command fails instead of waiting. */
+    /* The next two causes are permanent, so `prepare-stop` fails instead of waiting. */
     STOP_NO_SUCH_NODE,
     STOP_TOO_FEW_NODES,
 
@@ -30,7 +30,7 @@ enum stop_cause {
     STOP_PROGRAM_RUNS,
     /* The node is the leader, and there is no other obstacle. */
     STOP_LEADS,
-    STOP_STILL_LEADS, /* the command has failed to hand the leadership over */
+    STOP_STILL_LEADS, /* `prepare-stop` has failed to hand the leadership over */
 };
 
 struct stop_obstacle {

@@ -29,9 +29,9 @@ static bool concerns_are_alike(const json_t *a, const json_t *b) {
     return json_is_integer(json_object_get(a, "alike")) && agree(a, b, "alike");
 }
 
-/* Adjusts the advice of a merged concern. If there is a command that handles all services at once,
- * the merged row advises that command. Otherwise, if the command names one service, the text says
- * that it is only for that service. */
+/* Adjusts the advice in a row that shows the same concern for several services. If one noctuactl
+ * command handles all services at once, the row advises that command. Otherwise, if the advised
+ * command names one service, the row's text says that the command is only for that service. */
 static void take_concern(json_t *merged, const json_t *row) {
     const char *service = field_text(row, "service");
     const char *text = field_text(row, "text");
@@ -56,8 +56,8 @@ static bool services_are_alike(const json_t *a, const json_t *b) {
            agree(next_a, next_b, "obstacle");
 }
 
-/* The merged row shows the worst case of its services: the highest epoch, the longest lag, and the
- * longest expected time until users are served. */
+/* The merged row shows the worst case of its services: the highest epoch (move number), the longest
+ * replication lag, and the longest expected time until users are served. */
 static void take_service(json_t *merged, const json_t *row) {
     static const char *const numbers[] = {"epoch", "lag_ms"};
     for (size_t i = 0; i < ARRAY_LENGTH(numbers); i++) {
@@ -89,8 +89,8 @@ static bool merge(json_t *document, const struct merging *how) {
             }
         }
         /* Print only one row of each set of alike rows. For concerns, the key `alike` has the index
-         * of the row that the group has chosen, such as the one whose countdown ends first. For
-         * other rows, take the first. */
+         * of the row that the server has chosen to represent the set, such as the one whose
+         * countdown ends first. For other rows, take the first. */
         bool is_example = field_is_null(row, "alike") ? is_first : field_u64(row, "alike") == i;
         if (count < ALIKE_MIN) {
             (void)json_array_append(merged_rows, row);

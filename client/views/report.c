@@ -123,8 +123,9 @@ static struct table table_of_objectives(const json_t *services) {
     return table;
 }
 
-/* Returns true only if the leader says explicitly that the outage's end wasn't verified. A leader
- * with an older version omits the key `verified`. */
+/* Returns true only if the leader says explicitly that the outage's end wasn't verified, by a
+ * request for `public_url` or by a name server's answer. A leader with an older version omits the
+ * key `verified`. */
 static bool is_unverified(const json_t *outage) {
     return json_is_false(json_object_get(outage, "verified"));
 }
@@ -156,8 +157,8 @@ static const struct column outage_columns[] = {
     {"END", "ending", as_outage_ending},  {0},
 };
 
-/* Under each of these keys, a service has the counts of its good, bad and missed runs. Each key
- * becomes one row of the table. */
+/* Under each of these keys, a service has the counts of its good, bad and missed runbook runs. Each
+ * key becomes one row of the table. */
 static const char *const tally_keys[] = {"backups", "drills"};
 
 static const char *as_tally_key(struct cell *cell) {
@@ -248,7 +249,8 @@ void view_report_markdown(const json_t *document, FILE *out) {
 
 /* --- the post-mortem --- */
 
-/* A code, and what it means for somebody who doesn't operate the service. */
+/* A check's result code, such as "timeout", and its explanation for somebody who doesn't operate
+ * the service. */
 struct meaning {
     const char *code, *words;
 };

@@ -1,4 +1,5 @@
-/* Writes and parses the bundle of a node (config/bundle.h). */
+/* Writes and parses a node's bundle: one YAML file with the node's configuration, TLS files and
+ * secrets (config/bundle.h). */
 #include "config/bundle.h"
 
 #include <assert.h>
@@ -60,8 +61,9 @@ void bundle_write(const struct bundle *bundle, struct buffer *out) {
 
 /* --- parsing --- */
 
-/* Cleans the text in place, and checks that it looks like a complete bundle. An empty file, a file
- * of another kind and a truncated bundle each get their own error message. */
+/* Cleans the text in place, and checks that it looks like a complete bundle (the file that
+ * `noctuactl init` writes for each node). An empty file, a file of another kind and a truncated
+ * bundle each get their own error message. */
 static enum error_code check_frame(char *text, size_t *size_bytes, struct error *error) {
     struct text_flaw flaw;
     if (!saved_text_clean(text, size_bytes, &flaw)) {
@@ -86,9 +88,9 @@ static enum error_code check_frame(char *text, size_t *size_bytes, struct error 
     return ERROR_OK;
 }
 
-/* Turns the first error among the parser's findings into `error`. The findings may be about a text
- * inside the bundle, so `first_line`, the number of lines before that text, is added to the line
- * number. */
+/* Turns the first error among the parser's findings into `error`. The findings may be about the
+ * node's configuration, which is embedded in the bundle file. So `first_line`, the number of lines
+ * before the embedded text, is added to the line number. */
 static enum error_code tell_of_finding(const struct spec_findings *findings, uint32_t first_line,
                                        struct error *error) {
     uint32_t i = 0;

@@ -1,5 +1,5 @@
-/* Finds out in which region a control target is, and warns about badly placed targets (see
- * config/control.h). */
+/* Finds out in which region a control target is, and warns about badly placed targets. A control
+ * target is a host that a node probes to test its own network (see config/control.h). */
 #include "config/control.h"
 
 #include <inttypes.h>
@@ -59,8 +59,8 @@ static bool lies_in(const char *host, const char *region) {
 
 struct search {
     const struct config_address *target;
-    /* Bitmasks of regions. `by_host` has the regions with a known address on the target's host.
-     * `by_port` has those where the address's port matches too. */
+    /* Bitmasks of regions. `by_host` has the regions with a known address on the control host that
+     * is being located (`target`). `by_port` has those where the address's port matches too. */
     uint32_t by_host, by_port;
 };
 
@@ -85,8 +85,8 @@ static void compare(struct search *search, const char *host, uint16_t port, uint
     }
 }
 
-/* A quick test of whether the URL's host begins with the target's host. It avoids parsing every URL
- * for each of the node's reports, which would be slow. */
+/* A quick test of whether the URL's host begins with the name of the control host `target`. It
+ * avoids parsing every URL for each of the node's reports, which would be slow. */
 static bool may_have_host(const char *url, const struct config_address *target) {
     const char *host = url + strcspn(url, "/");
     host += strspn(host, "/[");
@@ -166,10 +166,10 @@ static void compare_nodes(struct search *search, const struct node_config *confi
     }
 }
 
-/* Returns a bitmask of the regions in which the target is. If several regions have addresses on the
- * target's host, as when all run on one machine, the port decides. If several regions share both
- * host and port, the address counts for none of them. A region whose name appears in the host name
- * always counts. */
+/* Returns a bitmask of the regions in which a control host (a host that a node probes to test its
+ * own network) is located. If several regions have addresses on that host, as when all run on one
+ * machine, the port decides. If several regions share both host and port, the address counts for
+ * none of them. A region whose name appears in the host name always counts. */
 static uint32_t conclude(const struct search *search, const struct spec *spec) {
     uint32_t regions = __builtin_popcount(search->by_host) == 1   ? search->by_host
                        : __builtin_popcount(search->by_port) == 1 ? search->by_port
@@ -180,7 +180,8 @@ static uint32_t conclude(const struct search *search, const struct spec *spec) {
     return regions;
 }
 
-/* Returns a bitmask of the regions whose failure would currently make the target unreachable. */
+/* Returns a bitmask of the regions whose failure would currently make `target` unreachable.
+ * `target` is a control host, which a node probes to test its own network. */
 static uint32_t find_regions(const struct config_address *target, const struct node_config *config,
                              const struct state *state) {
     struct search search = {.target = target};

@@ -32,8 +32,8 @@ static enum range_use use_of_function(const struct scan *scan, const char *word,
         is_word(word, length, "present_over_time")) {
         return RANGE_IGNORED;
     }
-    /* With only an upper limit, min_over_time picks the healthiest sample of the range. With only a
-     * lower limit, max_over_time does. */
+    /* If the check only has an upper limit, min_over_time picks the healthiest sample of the range.
+     * If the check only has a lower limit, max_over_time does. */
     bool takes_best = (is_word(word, length, "min_over_time") && scan->source->below[0] == '\0') ||
                       (is_word(word, length, "max_over_time") && scan->source->above[0] == '\0');
     return takes_best && !scan->may_be_inverted ? RANGE_SHORTENS : RANGE_PROLONGS;

@@ -1,6 +1,6 @@
 /* Sends and retries the requests that scale up a standby before a failover is decided (see
  * executor/early_raise.h). The requests run concurrently, so that an API that doesn't answer can't
- * delay the other capacities. */
+ * delay the scaling of the other workloads. */
 #include "executor/early_raise.h"
 
 #include <assert.h>
@@ -25,13 +25,14 @@
  * unresponsive API must leave most of a client's HTTP_CLIENT_CALL_MAX calls free. */
 #define UNDER_WAY_MAX 64
 
-/* The leader's record of its attempts to scale up one capacity in one region, during one confirm
- * window. */
+/* The leader's record of its attempts to scale up one capacity (a workload such as an ECS service)
+ * in one region, during one confirm window (the wait between suspecting a region and failing
+ * over). */
 struct request {
     struct request *next;
     struct early_raiser *raiser;
-    /* The log index of the suspicion that opened the confirm window. The index also identifies the
-     * service. */
+    /* The index of the log entry that declared the active region suspect, and so began the wait
+     * before the failover. The index also identifies the service. */
     uint64_t suspect_index;
     uint32_t capacity, region;
     char service[NAME_SIZE];
@@ -39,8 +40,8 @@ struct request {
     uint64_t pause_ms; /* the pause after the last failure */
     uint64_t due_ms;   /* when to send next; UINT64_MAX once the platform has accepted */
     bool is_busy;
-    /* Set by the current pass of send_due_requests if the raise is still allowed. drop_unwanted
-     * clears it. */
+    /* Set by the current pass of send_due_requests if scaling up early is still allowed.
+     * drop_unwanted clears the flag. */
     bool is_wanted;
 };
 

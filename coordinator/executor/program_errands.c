@@ -1,4 +1,5 @@
-/* Starts and stops programs, and reads their records, off the main loop (see program_errands.h). */
+/* Starts and stops runbooks' programs, and reads their status files, outside the main loop (see
+ * program_errands.h). */
 #include "program_errands.h"
 
 #include "base/text.h"
@@ -117,9 +118,10 @@ static void read_record(const struct errands *errands, struct errand *errand) {
     }
 }
 
-/* Checks whether an abandoned program still runs. If so, tells it again to stop. Otherwise reports
- * it as over, with the phase RUN_STEP_UNKNOWN. A program whose record can't be read also counts as
- * over, so that a failing disk can't delay the runbook's next run. */
+/* Checks whether an abandoned program (one whose runbook step has been given up) still runs. If so,
+ * tells the program again to stop. Otherwise reports it as over, with the phase RUN_STEP_UNKNOWN. A
+ * program whose record can't be read also counts as over, so that a failing disk can't delay the
+ * runbook's next run. */
 static void await_program(const struct errands *errands, struct errand *errand) {
     struct program_report seen;
     if (program_look(errands->config->data, errand->id, &seen, NULL) == ERROR_OK &&

@@ -12,9 +12,9 @@
 #include "executor/local_programs.h"
 
 enum errand_kind {
-    ERRAND_START, /* starts the program of a run's current step, then acts as ERRAND_LOOK */
-    ERRAND_LOOK,  /* reads the status of the program of a run's current step */
-    ERRAND_STOP,  /* tells an abandoned program to stop */
+    ERRAND_START, /* starts the program of a runbook's current step, then acts as ERRAND_LOOK */
+    ERRAND_LOOK,  /* reads the status of the program of a runbook's current step */
+    ERRAND_STOP,  /* stops a program whose runbook step has been given up */
     ERRAND_AWAIT, /* like ERRAND_STOP, but also reports whether the program has ended */
 };
 
@@ -44,7 +44,7 @@ struct errands {
     const struct node_config *config;
     const struct clock *clock;
     uint64_t boot;
-    uint64_t records_since; /* as in struct local_programs; read from the disk if it is 0 */
+    uint64_t records_since; /* see struct local_programs; 0 until it is read from the disk */
     struct buffer secret_variables;
 };
 

@@ -18,7 +18,7 @@ struct alarm_quota {
     char account[AWS_ACCOUNT_SIZE], region[NAME_SIZE];
     struct alarm_quota *same;
     uint64_t open_ms;  /* no request may begin before this time */
-    bool served_party; /* the last call was for a party (see planned_alarm.party) */
+    bool served_party; /* the last call retried alarms of a failed call (planned_alarm.party) */
     /* An AWS region that doesn't support log alarms yet may reject a request that names this alarm
      * type. So until the region has accepted such a request (`knows_log_alarms`), each rejection
      * toggles whether the next request leaves the type out (`omits_log_alarms`). */
@@ -38,7 +38,7 @@ struct planned_alarm {
     uint32_t held_ms; /* how long the rate limit delayed the last request for this alarm */
     bool is_asked_late;
     struct alarm_call *call; /* NULL unless the alarm waits for an answer */
-    uint32_t slot;           /* the index of its name in that call */
+    uint32_t slot;           /* the index of the alarm's name in `call` */
     struct source_doubts doubts;
 };
 
@@ -121,8 +121,9 @@ void cloudwatch_plan_set(struct cloudwatch_plan *plan, const struct alarm_check 
 /* --- asking --- */
 
 /* Returns true if alarm `a` should be requested before alarm `b`. Normally the alarm that has been
- * due longest goes first. But after a call for a party (alarms from a failed call), the other
- * alarms go first, so that failing alarms can't take more than every second call from them. */
+ * due longest goes first. But after a call that retried alarms from a failed call (a party), the
+ * alarms that are in no party go first. So failing alarms can't take more than every second call
+ * while others wait. */
 static bool goes_before(const struct planned_alarm *a, const struct planned_alarm *b) {
     bool a_yields = a->party != 0 && a->quota->same->served_party;
     bool b_yields = b->party != 0 && b->quota->same->served_party;
@@ -277,8 +278,8 @@ static void settle_alarm(struct planned_alarm *alarm, const struct cloudwatch_al
     call->plan->on_result(call->plan->context, &alarm->check, &result);
 }
 
-/* Learns two things from a page: whether the region accepts requests for log alarms, and to which
- * account the node's own credentials belong. */
+/* Learns two things from a page of CloudWatch's response: whether the region accepts requests for
+ * log alarms, and to which account the node's own credentials belong. */
 static void learn_about_quota(const struct alarm_call *call, const struct cloudwatch_page *page) {
     struct alarm_quota *quota = call->quota;
     bool has_omitted = call->question.omits_log_alarms;

@@ -37,7 +37,7 @@ struct alarm_call {
     struct alarm_quota *quota;
     bool is_under_way;              /* false while the call waits to request its next page */
     uint32_t page_count;            /* how many pages have arrived */
-    uint64_t start_index, start_ms; /* of the current page */
+    uint64_t start_index, start_ms; /* log index and time of the current page's request */
 };
 
 /* The caller initializes `phase_ms`, `on_result` and `context`, and zeroes the other members. */

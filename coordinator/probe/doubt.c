@@ -92,8 +92,8 @@ static bool says_unhealthy(const struct probe_target *target, const struct probe
 }
 
 /* Returns true if the body looks like an HTML page. Content-Type isn't used, because Flask and
- * Express send even a plain "OK" as text/html. The empty green page doesn't count, because it is
- * the answer of Ruby on Rails' health endpoint. */
+ * Express send even a plain "OK" as text/html. A page with only an empty green body doesn't count,
+ * because it is the answer of Ruby on Rails' health endpoint. */
 static bool is_page(const struct probe_answer *answer) {
     char start[PAGE_START_MAX + 1];
     size_t length = answer->size_bytes < PAGE_START_MAX ? answer->size_bytes : PAGE_START_MAX;
@@ -180,8 +180,9 @@ void doubt_answer(struct doubt_memory *memory, const struct probe_target *target
     }
 }
 
-/* The name of a Network Load Balancer (NAME.elb.REGION.amazonaws.com) is deliberately not matched
- * here. Its TCP listeners pass each connection on to a target behind it. */
+/* Flags TCP checks whose connections a load balancer or web server probably accepts in place of the
+ * application. The name of a Network Load Balancer (NAME.elb.REGION.amazonaws.com) is deliberately
+ * not matched here. That balancer's TCP listeners pass each connection on to a target behind it. */
 enum check_doubt_kind doubt_connection(const char *host, uint16_t port) {
     bool is_doubtful = port == 80 || port == 443 || strcasestr(host, ".elb.amazonaws.") != NULL ||
                        strcasestr(host, ".awsglobalaccelerator.com") != NULL;

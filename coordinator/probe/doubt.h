@@ -7,9 +7,9 @@
 
 /* The largest body that is parsed as JSON to see whether it reports a failure. */
 #define DOUBT_JSON_MAX 8192
-/* Once DOUBT_CDN has been found, it is cleared only after this many examined answers in a row gave
- * no reason for doubt. One fresh answer proves nothing, because a cache also contacts the origin
- * server whenever its copy has expired. */
+/* The warning that a cache or CDN answers a check (DOUBT_CDN) is cleared only after this many
+ * examined answers in a row gave no reason for doubt. One fresh answer proves nothing, because a
+ * cache also contacts the origin server whenever its copy has expired. */
 #define DOUBT_CDN_ANSWERS 3
 
 /* The conclusions from the answers of one check that have been examined so far. */
@@ -18,8 +18,8 @@ struct doubt_memory {
     uint32_t sound_run; /* answers in a row that gave no reason for doubt */
 };
 
-/* Examines an answer that has passed the check, and updates `memory` with any reason to doubt it.
- * The probe must have kept the answer's body. */
+/* Examines an answer that has passed the check, and updates `memory` with any sign that the answer
+ * didn't come from a healthy application. The probe must have kept the answer's body. */
 void doubt_answer(struct doubt_memory *memory, const struct probe_target *target,
                   const struct probe_answer *answer);
 

@@ -1,4 +1,4 @@
-/* Judges a backup by the history of its objects in S3 (see backup_history.h).
+/* Judges a service's data backups by the history of its objects in S3 (see backup_history.h).
  *
  * The code walks from the newest object to the oldest, and looks for a sudden drop in size, called
  * a step: an object that is much larger than every newer object. A gradual decline isn't a step. A
@@ -19,18 +19,19 @@
 #include "explain/words.h"
 
 #define SAMPLE_MAX (S3_CLASS_COUNT * S3_NEWEST_MAX)
-/* The most objects that are collected from before a step. The usual size of a backup is the median
- * of the same number of objects. */
+/* How many of the larger S3 objects from before a sudden drop in size are examined, at most. The
+ * same number of objects is used for the median that gives a backup's usual size. */
 #define LARGER_MAX (S3_NEWEST_MAX - 1)
 /* An object counts as "much larger" than another if the other is below this percentage of its size.
  * If `min_size` is a percentage, that percentage is used instead. */
 #define STEP_PERCENT 50
-/* A backup's period is divided into S3_SLOT_COUNT time slots. Objects count as frequent if at least
- * FREQUENT_SLOTS slots have one, and as a continuous stream if at least STREAM_SLOTS slots do. */
+/* The interval at which a backup is due is divided into S3_SLOT_COUNT time slots. Objects count as
+ * frequent if at least FREQUENT_SLOTS slots have one, and as a continuous stream if at least
+ * STREAM_SLOTS slots do. */
 #define FREQUENT_SLOTS 4
 #define STREAM_SLOTS 56
-/* An object counts as empty if it is no larger than an empty tar archive (this size), and also
- * below 1% of the size of the earlier, larger objects. */
+/* A backup's S3 object counts as empty if it is no larger than an empty tar archive (this size),
+ * and also below 1% of the size of the earlier, larger objects. */
 #define EMPTY_BYTES 10240
 /* The assumed interval between full backups, if the listing has only one full backup among
  * incremental ones. */
@@ -45,7 +46,7 @@ struct sampled {
 /* A summary of the objects from before a drop in size (a step) that are much larger than every
  * object since. */
 struct larger {
-    uint64_t top_bytes; /* the size of the largest object after the step */
+    uint64_t top_bytes; /* the size of the largest object since the drop */
     uint32_t count;
     uint64_t newest_wall_ms, oldest_wall_ms;
     uint64_t size_bytes; /* the median */
@@ -72,8 +73,9 @@ static bool is_advisable(const char *piece) {
     return true;
 }
 
-/* Returns the shortest suffix, such as ".tar.gz", that all keys in the size class share and that
- * neither key in `others` has. Returns NULL if there is none that is suitable for the spec. */
+/* Returns the shortest suffix, such as ".tar.gz", that all keys in `class` (S3 objects of similar
+ * size) share and that neither key in `others` has. Returns NULL if there is none that is suitable
+ * for the spec. */
 static const char *find_suffix(const struct s3_class *class, const char *const others[2]) {
     for (size_t i = 2; i <= class->tail_length && i < NAME_SIZE; i++) {
         const char *ending = class->key + strlen(class->key) - i;
@@ -86,9 +88,9 @@ static const char *find_suffix(const struct s3_class *class, const char *const o
     return NULL;
 }
 
-/* Looks for a prefix that all keys in the size class share and that neither key in `others` has.
- * The prefix is extended through the next slash, or up to the next digit. Returns its length, or 0
- * if there is none that is suitable for the spec. */
+/* Looks for a prefix that all keys in `class` (S3 objects of similar size) share and that neither
+ * key in `others` has. The prefix is extended through the next slash, or up to the next digit.
+ * Returns its length, or 0 if there is none that is suitable for the spec. */
 static size_t find_prefix(const struct spec_backup *backup, const struct s3_class *class,
                           const char *const others[2]) {
     char added[S3_CLASS_KEY_SIZE];
@@ -106,8 +108,9 @@ static size_t find_prefix(const struct spec_backup *backup, const struct s3_clas
     return is_advisable(added) ? length : 0;
 }
 
-/* Writes to `selector` a line for the spec, such as "suffix: .tar.gz", that would select the
- * objects of the size class but neither key in `others`. Writes "" if there is no such line. */
+/* Writes to `selector` a line for the spec, such as "suffix: .tar.gz", that would select the S3
+ * objects in `class` (which have similar sizes) but neither key in `others`. Writes "" if there is
+ * no such line. */
 static void write_selector(const struct spec_backup *backup, const struct s3_class *class,
                            const char *const others[2], char selector[REASON_SIZE]) {
     const char *suffix = find_suffix(class, others);
@@ -161,8 +164,8 @@ static bool is_much_larger(const struct spec_backup *backup, uint64_t size_bytes
 }
 
 /* Summarizes the objects in `sample` that are much larger than `top_bytes`. sample[0] must be the
- * newest of them. Objects that were written within half of the backup's period count as parts of
- * one backup. */
+ * newest of them. Objects that were written within half of the scheduled interval between backups
+ * count as parts of one backup. */
 static struct larger gather_larger(const struct spec_backup *backup, const struct sampled *sample,
                                    size_t count, uint64_t top_bytes) {
     struct larger larger = {.top_bytes = top_bytes,
@@ -188,15 +191,15 @@ static struct larger gather_larger(const struct spec_backup *backup, const struc
     return larger;
 }
 
-/* Returns true if the time without a large object exceeds their usual interval by more than
- * half. */
+/* Returns true if the time without a large object (`without_ms`) is more than 1.5 times the usual
+ * interval between large objects (`pace_ms`). */
 static bool is_behind_pace(uint64_t without_ms, uint64_t pace_ms) {
     return without_ms > pace_ms + pace_ms / 2;
 }
 
-/* Decides whether a drop in size is a reason to doubt the backup. `are_alike` is true if no suffix
- * or prefix distinguishes the keys of the larger objects from the keys of the newer, smaller
- * ones. */
+/* Decides whether a drop in the size of the S3 objects suggests that the service's backups have
+ * stopped working. `are_alike` is true if no suffix or prefix distinguishes the keys of the larger
+ * objects from the keys of the newer, smaller ones. */
 static enum backup_doubt judge_step(const struct spec_backup *backup,
                                     const struct s3_listing *listing, const struct larger *larger,
                                     bool are_alike, uint64_t wall_ms) {
@@ -221,8 +224,9 @@ static enum backup_doubt judge_step(const struct spec_backup *backup,
     if (backup->min_size_percent == 0 || !(are_first || larger->count > LARGER_MAX / 2)) {
         return BACKUP_NO_DOUBT;
     }
-    /* BACKUP_EMPTIED pages somebody, so report it only if every backup used to be large. If large
-     * objects came only occasionally, the tiny ones may be valid incremental backups. */
+    /* BACKUP_EMPTIED (the new backups are too small to hold data) pages somebody, so report it only
+     * if every backup used to be large. If large objects came only occasionally, the tiny ones may
+     * be valid incremental backups. */
     bool were_all_larger =
         larger->pace_ms != 0 && larger->pace_ms <= backup_period_ms(backup) + backup->grace_ms;
     bool is_empty =
@@ -231,7 +235,7 @@ static enum backup_doubt judge_step(const struct spec_backup *backup,
 }
 
 /* Searches for drops in size, from the newest object to the oldest. Fills in `ret` for the first
- * drop that is a reason for doubt or, if none is, for the oldest drop. */
+ * drop that suggests broken backups or, if none does, for the oldest drop. */
 static void find_step(const struct spec_backup *backup, const struct s3_listing *listing,
                       uint64_t wall_ms, struct backup_facts *ret) {
     struct sampled *sample = allocate_zeroed(sizeof(struct sampled[SAMPLE_MAX]));

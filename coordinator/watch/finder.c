@@ -1,4 +1,5 @@
-/* Reads the targets of services that await adoption (see watch/finder.h). */
+/* Finds out where a service runs before Noctua takes control of it (adoption), by reading its
+ * zones, replica set and latch (see watch/finder.h). */
 #include "watch/finder.h"
 
 #include <assert.h>
@@ -24,7 +25,7 @@
 /* Indexes into search->reads. The indexes below ZONE_MAX are the service's zones. */
 enum { READ_OF_SET = ZONE_MAX, READ_OF_LATCH, READ_COUNT };
 
-/* The search for one service. */
+/* One attempt to find out in which region a service runs. */
 struct search {
     struct finder *finder;
     enum { SEARCH_QUEUED, SEARCH_READS, SEARCH_ASKS, SEARCH_DONE } phase;
@@ -160,7 +161,8 @@ static void begin_reads(struct search *search) {
     search->found.answers.regions = CLUE_ANY_REGION;
     for (uint32_t i = 0; i < READ_COUNT; i++) {
         clue_of(search, i)->regions = CLUE_ANY_REGION;
-        /* Read each zone, the replica set and the latch. Skip the replica set with `steer: none`,
+        /* Read each zone, the replica set and the latch (the S3 object that can redirect traffic).
+         * Skip the replica set if the spec has `steer: none` (Noctua doesn't move the primary),
          * because the primary's region then says nothing about where the service runs. */
         if (i < spec->zone_count || (i == READ_OF_SET && spec_promotes(&spec->mongo)) ||
             (i == READ_OF_LATCH && spec_has_latch(spec))) {

@@ -122,10 +122,11 @@ static void on_looked_up(void *context, const struct zone_questions *questions) 
     wake_waiters(watched->watch);
 }
 
-/* Listing a zone from its start costs no extra request if the whole zone fits into one reply. So a
- * zone is listed from its start until it turns out to need several replies and its apex is known.
- * While any service is moving, extra requests must be avoided, so only zones that are known to fit
- * are listed from their start. */
+/* Listing a zone from its first record, instead of from the service's records, costs no extra
+ * request if the whole zone fits into one reply. So a zone is listed from its start until it turns
+ * out to need several replies and its apex (the name of the zone itself) is known. While any
+ * service is moving, extra requests must be avoided, so only zones that are known to fit are listed
+ * from their start. */
 void name_watch_ask_for_listing(struct name_watch *watch, uint32_t service, uint32_t zone,
                                 struct zone_target *target) {
     const struct watched *watched = watch_zone(watch, service, zone);
@@ -202,8 +203,8 @@ static void read_zone(struct watched *watched) {
     read->watched = watched;
     watched->read = read;
     watched->next_read_ms = now_ms + READ_GAP_MS;
-    /* A user is waiting for this survey, so list even a large zone from its start, although that
-     * costs one more request. */
+    /* A user is waiting for this survey, so list even a large zone from its first record, although
+     * that costs one more request. */
     watched->is_large = false;
     target_of_zone(poller_state(&watch->poller), watched->service, watched->zone, &read->target);
     name_watch_ask_for_listing(watch, watched->service, watched->zone, &read->target.zone);

@@ -16,9 +16,9 @@ enum {
     /* The limit on failed requests in one check, and on unanswered queries to one name server. */
     TRY_MAX = 4,
     RETRY_MS = 250,
-    /* The pause between two requests to a rate-limited API. The driver's request budget refills by
-     * one request in this time, so a test never uses up the burst allowance that a move may
-     * need. */
+    /* The pause between two requests to a rate-limited API. The driver's rate limiter allows one
+     * more request after each such pause, so a test never uses up the burst of requests that a move
+     * may need. */
     PACE_MS = 125,
     POLL_MAX_MS = 1000,
     SEND_WITHIN_MS = 15000,
@@ -71,10 +71,10 @@ struct selftest {
     struct driver_sent sent;
     uint64_t sent_ms;
 
-    /* The progress of deleting a test's two records. `doomed` is the ID of that test, or "" until
-     * it has been read from the fence. `is_at_record` is true while the record ID.FENCE is being
-     * deleted, and false for the fence. `doomed_text` is the current value of the record to
-     * delete. */
+    /* The progress of deleting a test's two TXT records: the fence, which guards changes, and the
+     * test record, named ID.FENCE. `doomed` is the ID of that test, or "" until it has been read
+     * from the fence. `is_at_record` is true while the test record is being deleted, and false for
+     * the fence. `doomed_text` is the current value of the record to delete. */
     char doomed[NAME_SIZE];
     bool is_at_record;
     char doomed_text[DRIVER_FENCE_MAX];
@@ -111,9 +111,9 @@ static struct driver_target fence_target(const struct selftest *test) {
                                   .zone = {.spec = test->plan.zone, .is_background = true}};
 }
 
-/* Returns a target that presents the record of the test `id` to the driver as if it were a fence.
- * This is needed to create and delete the record, because drivers can create and delete only
- * fences. */
+/* Returns a target that presents the record of the test `id` to the driver as if it were a fence
+ * (the TXT record that guards a zone's changes). This is needed to create and delete the record,
+ * because drivers can create and delete only fences. */
 static struct driver_target record_target(const struct selftest *test, const char *id) {
     struct driver_target target = fence_target(test);
     target.zone.spec.fence_name[0] = '\0';
@@ -121,7 +121,8 @@ static struct driver_target record_target(const struct selftest *test, const cha
     return target;
 }
 
-/* Returns a target with both the test's fence and its record, like the target of a real move. */
+/* Returns a target with both of the test's TXT records: the fence, which guards each change, and
+ * the record that is changed. That is like the target of a real move. */
 static struct driver_target move_target(const struct selftest *test) {
     struct driver_target target = fence_target(test);
     struct driver_record_key *record = &target.zone.records[target.zone.record_count++];
@@ -256,8 +257,8 @@ static void send_change(struct selftest *test, const struct driver_target *targe
     driver_send(driver_of(test), target, change, on_sent, test);
 }
 
-/* Sends the deletion of a test's record or fence. The change has no `fence_form`, so it succeeds
- * only if the record is still exactly as a test wrote it. */
+/* Sends the deletion of one of a test's two TXT records. The change leaves `fence_form` unset, so
+ * the deletion succeeds only if the record is still exactly as a test wrote it. */
 static void send_deletion(struct selftest *test) {
     const struct driver_target target = doomed_target(test);
     send_change(test, &target, &(struct driver_change){.fence_before = test->doomed_text});
@@ -338,9 +339,9 @@ static void judge_trial(struct selftest *test, const struct driver_reading *read
     }
 }
 
-/* Decides the next step of deleting a test's records, from a read of one of them. The record is
- * deleted before the fence, because the record's name can only be learned from the fence's
- * value. */
+/* Decides the next step of deleting a test's two TXT records, from a read of one of them. The test
+ * record is deleted before the fence (the record that guards changes), because the test record's
+ * name can only be learned from the fence's value. */
 static void judge_deletion(struct selftest *test, const struct driver_reading *reading) {
     struct fence mark;
     bool is_marked = reading->fence_present && fence_parse(reading->fence, SELFTEST_MARK, &mark) &&
@@ -451,8 +452,8 @@ static enum selftest_finding ask_servers(struct selftest *test) {
     }
     const struct zone_servers *servers = zone_servers_learn(driver_of(test), &target.zone);
     if (servers == NULL && test->check == SELFTEST_SYNC) {
-        /* Don't query the configured DNS server before the change is in sync, because that server
-         * might cache the old answer. */
+        /* Don't query the configured DNS server before the provider reports that all its name
+         * servers have the change, because the configured server might cache the old answer. */
         return SELFTEST_NOT_RUN;
     }
     bool is_open = false;

@@ -13,14 +13,14 @@
 #include "base/text.h"
 #include "driver/zone.h"
 
-#define ROUNDS_MAX 16 /* the limit on concurrent rounds; each round needs one socket */
+#define ROUNDS_MAX 16 /* how many services are tested at once; each test needs one socket */
 
-/* The longest pause between rounds while users aren't served or DNS gives no usable answer. During
- * an outage or a move, rounds are repeated without this pause. */
+/* The longest pause between two tests of a service's URL while users aren't served or DNS gives no
+ * usable answer. During an outage or a move, the tests are repeated without this pause. */
 #define UNSERVED_AGAIN_MS 5000
 
-/* The parts of a service's state on which a result depends. If any of them changes, the result is
- * discarded. */
+/* The parts of a service's state on which the result of testing its URL depends. If any of them
+ * changes, the result is discarded. */
 struct moment {
     uint64_t epoch, outage_wall_ms;
     uint32_t active;
@@ -83,7 +83,7 @@ static bool is_in_round(const struct watched *watched) {
 
 /* --- the end of a round --- */
 
-/* Stores the round's result, and schedules the next round. */
+/* Stores the result of a round (one test of the service's URL), and schedules the next round. */
 __attribute__((format(printf, 3, 4))) static void
 conclude(struct watched *watched, enum served_result result, const char *format, ...) {
     const struct poller *poller = &watched->watch->poller;
@@ -162,16 +162,16 @@ static void request_url(struct watched *watched) {
 
 static void ask_next_record(struct watched *watched);
 
-/* Returns true if this round still has to query the record for this address family. A public and a
- * private zone may both have a record with the URL's name. As in url_destination, only the first
- * record of each family is used. */
+/* Returns true if the current test of the URL still has to query the record for this address
+ * family. A public and a private zone may both have a record with the URL's name. As in
+ * url_destination, only the first record of each family is used. */
 static bool is_wanted(const struct watched *watched, const struct spec_record *record,
                       enum url_family family) {
     return !watched->round.is_asked[family] &&
            url_record_leads_users(spec_of(watched), record, family);
 }
 
-/* Returns true if the round can go on to request the URL after this DNS answer. Normally the answer
+/* Returns true if the test can go on to request the URL after this DNS answer. Normally the answer
  * must match the active region. For an alias, any values are accepted, because its target has many
  * addresses and may match no region. An empty answer is accepted only for an AAAA record, because
  * users then fall back to IPv4. */
@@ -183,8 +183,8 @@ static bool is_usable(const struct spec_record *record, const struct dns_answers
 }
 
 /* Returns true if a DNS answer that still points to another region is expected and harmless. That
- * is so if the service has no outage, so that the old region still serves, and either a move is
- * under way or a resolver or secondary server may still hold the old answer. */
+ * requires two things. The service has no outage, so the old region still serves. And either a move
+ * is under way or a resolver or secondary server may still hold the old answer. */
 static bool may_lag(const struct watched *watched, const struct dns_answers *answers) {
     const struct service *service = &state_of(watched)->services[watched->service];
     uint64_t expiry_wall_ms =
@@ -264,8 +264,8 @@ static struct served_facts no_result_yet(const struct service *service) {
         .result = SERVED_NOT_YET, .epoch = service->epoch, .active = service->active};
 }
 
-/* Returns the service's entry, which is created if necessary. If the entry is out of date, its
- * result is discarded and any round under way is cancelled. */
+/* Returns the watch's entry for the service, and creates the entry if necessary. If the entry is
+ * out of date, its result is discarded and any test under way is cancelled. */
 static struct watched *follow_service(struct served_watch *watch, uint32_t index) {
     const struct service *service = &poller_state(&watch->poller)->services[index];
     struct watched *watched = watch->services[index];
@@ -283,7 +283,7 @@ static struct watched *follow_service(struct served_watch *watch, uint32_t index
     return watched;
 }
 
-/* Returns the due service that has waited longest, or NULL if none is due. */
+/* Returns the service whose URL test has been due longest, or NULL if no test is due. */
 static struct watched *find_due_service(struct served_watch *watch) {
     const struct state *state = poller_state(&watch->poller);
     uint64_t now_ms = poller_now_ms(&watch->poller);

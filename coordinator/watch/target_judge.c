@@ -1,4 +1,5 @@
-/* Judges what the inspector has read of a zone, replica set or latch (see target_judge.h). */
+/* Judges whether a zone, replica set or latch that the leader has read matches the group's state
+ * (see target_judge.h). */
 #include "target_judge.h"
 
 #include <assert.h>
@@ -13,9 +14,10 @@
 #include "driver/target_of.h"
 #include "driver/zone_records.h"
 
-/* Returns true if the fence that was read belongs to this group and this service, and its epoch is
- * at most the service's epoch. It needn't be the last move's fence: any move, adoption or burn may
- * have written it.
+/* Returns true if the target's fence (the marker that makes the target refuse outdated requests)
+ * belongs to this group and this service, and the fence's epoch (move number) is at most the
+ * service's. Any move, adoption or burn (a rewrite of only the fence) may have written the fence,
+ * not just the last move.
  *
  * For a replica set (`of_set`), the fence must also be at least as new as the last forced config,
  * because otherwise the next move would be refused.
@@ -56,7 +58,8 @@ static bool judge_fence(const struct state *state, const struct service *service
     }
     if (state->recovery.index != 0 && fence.incarnation < state->incarnation &&
         !execution_is_open(&service->execution)) {
-        /* The adoption has ended without this fence, for example because it was cancelled. */
+        /* The group was founded anew, but its adoption of the service ended without replacing the
+         * lost group's fence, for example because the adoption was cancelled. */
         (void)TEXT_COPY(finding->words,
                         "the fence is still the lost group's, so that group could make changes");
         finding->facts.remedy = TARGET_REMEDY_ADOPT;
@@ -126,9 +129,10 @@ static enum mongo_concern relevant_write_concern(const struct service *service,
     return counts ? reading->database.write_concern : MONGO_CONCERN_UNNEEDED;
 }
 
-/* Fills in the finding from a successful read of a latch. If the latch's S3 object is missing, or
- * isn't Noctua's yet, the latch simply hasn't been set up. So the result is TARGET_UNREADABLE,
- * and not TARGET_FOREIGN (a change by somebody else). */
+/* Fills in the finding from a successful read of a latch, the S3 object that can redirect traffic
+ * while Route 53 accepts no changes. If the object is missing, or isn't Noctua's yet, the latch
+ * simply hasn't been set up. So the result is TARGET_UNREADABLE, and not TARGET_FOREIGN (a change
+ * by somebody else). */
 static void judge_latch(const struct state *state, uint32_t s, const struct driver_target *target,
                         const struct driver_reading *reading, struct inspection *finding) {
     struct driver_blob desired;
@@ -152,9 +156,10 @@ static void judge_latch(const struct state *state, uint32_t s, const struct driv
                                 : TARGET_FOREIGN;
 }
 
-/* Checks whether another service or another tool keeps removing this service's fence from the
- * replica set. If so, changes the finding to advise a change of the spec. Adopting the service
- * again wouldn't help, because the fence would be removed again. */
+/* Checks whether another service or another tool keeps removing this service's fence (Noctua's
+ * marker of the last move) from the replica set's config. If so, changes the finding to advise a
+ * change of the spec. Adopting the service again wouldn't help, because the fence would be removed
+ * again. */
 static void blame_neighbour(const struct state *state, uint32_t s,
                             const struct driver_reading *reading, struct inspection *finding) {
     uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
@@ -205,8 +210,8 @@ void target_judge_reading(const struct state *state, uint32_t s, uint32_t target
     if (elsewhere != NONE_INDEX) {
         (void)TEXT_COPY(finding->points_to, state->spec.regions[elsewhere].name);
         if (finding->facts.is_newer) {
-            /* Don't advise a repair: the fence is newer than the group's state, so the records are
-             * right and the state is out of date. */
+            /* Don't advise a repair: the zone's fence shows a later move than the group knows of,
+             * so the records are right and the state is out of date. */
             return;
         }
         describe_elsewhere(&target->zone, records, finding);
@@ -221,9 +226,10 @@ void target_judge_reading(const struct state *state, uint32_t s, uint32_t target
     }
 }
 
-/* Returns true if the service's last execution should have pointed this zone to the active region,
- * but its step for the zone didn't end as done. That happens if the step was released, was refused
- * or has an unknown outcome, or if the move was cancelled after its switch. */
+/* Returns true if the service's last operation, such as a move, should have pointed this zone to
+ * the active region, but its step for the zone didn't end as done. That happens if the step was
+ * given up, was refused or has an unknown outcome, or if the move was cancelled after the new
+ * region had become active. */
 static bool dns_step_is_unproved(const struct state *state, uint32_t s, uint32_t zone) {
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;

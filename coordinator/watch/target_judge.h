@@ -1,6 +1,6 @@
 /* These functions judge whether a target (zone, replica set or latch) of the service with index `s`
- * matches the group's state. `target_index` numbers the service's targets as the inspector does,
- * with the zones first. The caller must already have set the finding's service, zone and kind. */
+ * matches the group's state. `target_index` numbers the service's targets as inspector.c does, with
+ * the zones first. The caller must already have set the finding's service, zone and kind. */
 #ifndef WATCH_TARGET_JUDGE_H
 #define WATCH_TARGET_JUDGE_H
 

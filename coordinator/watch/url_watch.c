@@ -12,13 +12,13 @@
 
 #define REQUESTS_MAX 8 /* the limit on concurrent requests */
 
-/* A failing region is retried after at most this time, so that `noctuactl ready` soon shows when
- * the fault has been fixed. */
+/* A region in which the request for `public_url` fails is tried again after at most this time, so
+ * that `noctuactl ready` soon shows when the fault has been fixed. */
 #define FAILING_AGAIN_MS 10000
 
-/* If requests keep failing for this long while the service has no outage, the node forgets that
- * they ever succeeded. A firewall may have started to block this node since then, so its failures
- * no longer show that users are affected. */
+/* If a node's requests for `public_url` keep failing for this long while the service has no outage,
+ * the node forgets that they ever succeeded. A firewall may have started to block the node, so its
+ * failures no longer show that users are affected. */
 #define DISTRUST_AFTER_MS (UINT64_C(10) * 60 * 1000)
 
 /* Records whether a particular request from this node has succeeded before. The record is kept
@@ -102,8 +102,8 @@ static uint64_t identify_request(const struct spec *spec, uint32_t service, uint
     return id;
 }
 
-/* Copies the history to every trial that makes the same request, that is, whose history has the
- * same ID. */
+/* Copies a request's record of success (`history`) to every service and region that makes the same
+ * request, that is, whose history has the same ID. */
 static void share_history(struct url_watch *watch, struct history history) {
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
         for (uint32_t r = 0; watch->trials[s] != NULL && r < watch->region_count; r++) {
@@ -157,8 +157,8 @@ static void on_done(void *context, const struct url_finding findings[URL_FAMILY_
 
 /* --- the requests --- */
 
-/* Returns true if a request should be sent to the trial's region. Also returns how thorough the
- * request must be, and its destination for each address family. */
+/* Returns true if a request for `public_url` should be sent to trial->region. Also returns how
+ * thorough the request must be, and its destination for each address family. */
 static bool plan_request(const struct trial *trial, enum url_effort *ret_effort,
                          const char *ret_destinations[URL_FAMILY_COUNT]) {
     const struct state *state = poller_state(&trial->watch->poller);
@@ -172,8 +172,8 @@ static bool plan_request(const struct trial *trial, enum url_effort *ret_effort,
            (ret_destinations[URL_IPV4][0] != '\0' || ret_destinations[URL_IPV6][0] != '\0');
 }
 
-/* Returns the due trial that has waited longest, so that regions that hang don't hold up the
- * others. Returns NULL if no trial is due. */
+/* Returns the trial (the URL test of one service in one region) that has been due longest, so that
+ * regions that hang don't hold up the others. Returns NULL if no trial is due. */
 static struct trial *find_due_trial(const struct url_watch *watch) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     struct trial *due = NULL;
@@ -207,9 +207,9 @@ static void start_due_requests(struct url_watch *watch) {
     }
 }
 
-/* Creates the service's trials if they don't exist yet. If a region has changed from standby to
- * active or back, a different answer may be expected of it, so its findings are discarded and a new
- * request is due at once. */
+/* Creates the service's trials (one URL test for each region) if they don't exist yet. If a region
+ * has changed from standby to active or back, a different answer may be expected of it, so its
+ * findings are discarded and a new request is due at once. */
 static void follow_service(struct url_watch *watch, uint32_t service) {
     const struct state *state = poller_state(&watch->poller);
     uint32_t active = active_region(state, service);
@@ -250,8 +250,8 @@ static void try_due_regions(struct poller *poller) {
 
 /* --- the watch --- */
 
-/* Frees the trials. If `goes_on`, trials for the current spec replace them, and inherit the history
- * of each request that hasn't changed. */
+/* Frees all trials (the URL tests of each service in each region). If `goes_on`, trials for the
+ * current spec replace them, and inherit the history of each request that hasn't changed. */
 static void drop_trials(struct url_watch *watch, bool goes_on) {
     struct trial *old[SERVICE_MAX];
     uint32_t old_region_count = watch->region_count;
@@ -269,9 +269,9 @@ static void drop_trials(struct url_watch *watch, bool goes_on) {
     }
 }
 
-/* Replaces the trials if the spec has changed. The poller also calls this after a change of leader,
- * but the trials are kept then, because a new leader needs their history to judge its own requests
- * (served_watch.c). */
+/* Replaces the trials (the URL tests of each service in each region) if the spec has changed. The
+ * poller also calls this after a change of leader. The trials are kept then, because a new leader
+ * must know whether its earlier requests succeeded, to judge its later ones (served_watch.c). */
 static void forget_old_spec(struct poller *poller) {
     if (!poller_has_current_spec(poller)) {
         drop_trials((struct url_watch *)poller, true);
@@ -293,7 +293,8 @@ struct url_watch *url_watch_create(const struct poller_options *options,
     return watch;
 }
 
-/* Returns the service's trials, or NULL if it has none under the current spec. */
+/* Returns the service's trials (one URL test for each region), or NULL if it has none under the
+ * current spec. */
 static const struct trial *find_trials(const struct url_watch *watch, uint32_t service) {
     assert(service < SERVICE_MAX);
     return poller_has_current_spec(&watch->poller) ? watch->trials[service] : NULL;

@@ -1,5 +1,6 @@
 /* Keeps the last reading of each vCPU quota, and renews those that are still wanted (see
- * watch/vcpu_watch.h). A failure isn't reported, because the permission is optional. */
+ * watch/vcpu_watch.h). A failure isn't reported, because the IAM permission to read quotas is
+ * optional. */
 #include "watch/vcpu_watch.h"
 
 #include <stdlib.h>
@@ -58,9 +59,9 @@ const struct vcpu_reading *vcpu_watch_want(struct vcpu_watch *watch, const struc
     return &quota->reading;
 }
 
-/* Stores the answer. It is valid even if the spec or the leader has changed, because a quota
- * depends on neither. After a failure that may be temporary, the last value is kept, and the next
- * read is due after `inspect.every` instead of READ_EVERY_MS. */
+/* Stores AWS's answer about a vCPU quota. The answer is valid even if the spec or the leader has
+ * changed, because a quota depends on neither. After a failure that may be temporary, the last
+ * value is kept, and the next read is due after `inspect.every` instead of READ_EVERY_MS. */
 static void on_quota_read(void *context, enum vcpu_outcome outcome, uint32_t vcpus) {
     struct vcpu_watch *watch = context;
     struct quota *quota = watch->asked;

@@ -1,5 +1,5 @@
-/* Reads a service's key `backups`, which says where in S3 the backups are stored and how often a
- * new one is due (docs/topics/runbooks.md#watching-backups). */
+/* Reads a service's key `backups`, which says where in S3 the backups of the service's data are
+ * stored and how often a new one is due (docs/topics/runbooks.md#watching-backups). */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -109,7 +109,8 @@ static void read_min_size(const struct service_reader *s, const struct yaml_node
                           struct spec_backup *backup) {
     static const struct value_row share = {"min_size", VALUE_PERCENT, AT(min_size_percent)};
     backup->min_size_percent = 50;
-    /* An empty value keeps the default. It must stay valid, because released versions accept it. */
+    /* An empty value keeps the default. An empty value must not become an error, because released
+     * versions of Noctua accept it. */
     const char *text = yaml_is_null(node) ? NULL : reader_text(s, node, "min_size");
     if (text == NULL) {
         return;

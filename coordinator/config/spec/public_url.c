@@ -99,8 +99,8 @@ static void read_record_key(const struct service_reader *s, const struct yaml_no
 }
 
 /* Returns true if the spec implies that a standby doesn't serve users until it becomes active: the
- * service uses leases, has a standby with no copies, or has a critical check that skips the
- * standby. */
+ * service uses leases (which let only the active region serve), keeps no copies (pods, tasks or
+ * instances) running in the standby, or has a critical check that skips the standby. */
 static bool has_idle_standby(const struct spec_service *service) {
     bool is_idle = service->policy.lease_ms > 0;
     for (uint32_t i = 0; i < service->capacity_count; i++) {

@@ -58,9 +58,9 @@ static const char *why_not_zone_of_target(const struct judged *judged, uint32_t 
                    : "an alias can't lead into another of your zones; write this zone's id, or "
                      "use `cname`";
     }
-    /* The alias names the record's own zone, so its target must be in that zone. Compare only the
-     * last labels of the two names, because a private zone may be a whole top-level domain, such as
-     * "internal". */
+    /* If the alias's zone_id is that of the record's own zone, the alias's target must be in that
+     * zone. Compare only the last labels of the two names, because a private zone may be a whole
+     * top-level domain, such as "internal". */
     if (is_own_zone && (alias_target_kind(value->text) != ALIAS_TARGET_OTHER ||
                         !text_equal(last_label(value->text), last_label(record->name)))) {
         return "that is the record's own zone; write the id that AWS gives for the target";

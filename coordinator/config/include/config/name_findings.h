@@ -1,6 +1,7 @@
 /* Warnings about the DNS names of a service: reasons why users might not follow a move, or might be
  * sent to another region without a move. The warnings are only displayed. They don't block any
- * operation, don't raise an alarm, and never count as a change made by somebody else.
+ * operation, don't raise an alarm, and never make Noctua report that somebody else has changed the
+ * zone.
  *
  * spec_judge_record finds the problems that the spec alone reveals. driver/zone_survey.h finds
  * those that require reading the zone or asking a resolver. */
@@ -23,7 +24,8 @@ enum name_problem {
     /* The DNS provider fails over on its own, without waiting for an approval or a step that the
      * spec requires first. */
     NAME_MOVES_EARLY,
-    /* The DNS provider fails over on its own, but the spec requires nothing to happen first. */
+    /* The DNS provider fails over on its own. Unlike with NAME_MOVES_EARLY, that skips no approval
+     * or step that the spec requires. */
     NAME_MOVES_ITSELF,
 };
 

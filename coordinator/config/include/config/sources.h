@@ -21,13 +21,13 @@ struct source_alarm {
  * `noctuactl ready` warns about them. They never change a node's vote. */
 enum source_doubt {
     SOURCE_ACTIONS_DISABLED, /* the alarm has actions, and somebody has switched them off */
-    SOURCE_SUPPRESSOR,       /* another alarm suppresses its actions, but not its state */
-    SOURCE_SCALES,           /* it triggers a scaling policy */
+    SOURCE_SUPPRESSOR,       /* another alarm suppresses this one's actions, but not its state */
+    SOURCE_SCALES,           /* the alarm triggers a scaling policy */
     SOURCE_PARTIAL_DATA,
     SOURCE_NOT_EVALUATED,
-    SOURCE_IDLE_ALARM, /* it is in ALARM, and a lack of traffic can cause or keep that state */
-    /* The API's quota prevents the node from polling the alarm as often as the check's interval
-     * requires. */
+    SOURCE_IDLE_ALARM, /* the state is ALARM, which a lack of traffic can cause or prolong */
+    /* CloudWatch's request quota prevents the node from polling the alarm as often as the check's
+     * interval requires. */
     SOURCE_ASKED_LATE,
     SOURCE_DOUBT_COUNT
 };

@@ -1,8 +1,9 @@
 /* Sends the requests of early raises, which scale up a standby while the active region is only
- * suspected (core/early_raise.h). While a RAISE log entry allows it, the leader asks each capacity
- * of the standby to start its copies, and retries until the platform accepts the request. Nothing
- * waits for these requests, and their results aren't written to the log. A new leader simply sends
- * them again, which is safe because a request never reduces the number of copies. */
+ * suspected (core/early_raise.h). While a RAISE log entry allows it, the leader asks each workload
+ * of the standby to start its copies (pods, tasks or instances), and retries until the platform
+ * accepts the request. Nothing waits for these requests, and their results aren't written to the
+ * log. A new leader simply sends them again, which is safe because a request never reduces the
+ * number of copies. */
 #ifndef EXECUTOR_EARLY_RAISE_H
 #define EXECUTOR_EARLY_RAISE_H
 
@@ -11,12 +12,14 @@
 
 struct early_raiser;
 
-/* Creates the poller (poller/poller.h). The caller closes the drivers. */
+/* Creates the poller (poller/poller.h) that scales up standbys before a failover is decided. The
+ * caller closes the drivers. */
 struct early_raiser *early_raiser_create(const struct poller_options *options,
                                          struct driver *const drivers[TARGET_KIND_COUNT]);
 
-/* Returns a message that says why the last request to scale up this capacity failed, in the current
- * confirm window. Returns "" if no request has failed, or if a later one was accepted. */
+/* Returns a message that says why the last request to scale up this capacity (workload) failed,
+ * since the active region last became suspect. Returns "" if no request has failed, or if a later
+ * one was accepted. */
 const char *early_raiser_trouble(const struct early_raiser *raiser, uint32_t service,
                                  uint32_t capacity, uint32_t region);
 

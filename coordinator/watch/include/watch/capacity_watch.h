@@ -1,6 +1,6 @@
-/* Once a minute, the leader counts the replicas in each region of every service that has `capacity`
- * in the spec. The readings tell how many replicas the next move needs, how many each standby has,
- * and whether scaling the standby up would work. `noctuactl status` and
+/* Once a minute, the leader counts the replicas (pods, tasks or instances) in each region of every
+ * service that has `capacity` in the spec. The readings tell how many replicas the next move needs,
+ * how many each standby has, and whether scaling the standby up would work. `noctuactl status` and
  * `noctuactl ready` show them. */
 #ifndef WATCH_CAPACITY_WATCH_H
 #define WATCH_CAPACITY_WATCH_H
@@ -15,15 +15,17 @@
 
 struct capacity_watch;
 
-/* Creates the poller (poller/poller.h). The poller also reads the replicas again as soon as a step
- * has finished changing them. The caller closes the drivers. */
+/* Creates the poller (poller/poller.h) that counts each service's pods, tasks or instances. The
+ * poller also counts them again as soon as a move's step has finished scaling them. The caller
+ * closes the drivers. */
 struct capacity_watch *capacity_watch_create(const struct poller_options *options,
                                              struct driver *const drivers[TARGET_KIND_COUNT]);
-/* From now on, each reading tells `quotas` which vCPU quota the capacity depends on. */
+/* From now on, whenever `watch` reads a workload, it tells `quotas` which AWS vCPU quota limits
+ * that workload. */
 void capacity_watch_share_pools(struct capacity_watch *watch, struct vcpu_watch *quotas);
-/* Fills in `ret` with the latest reading of one capacity in one region. `service`, `capacity` and
- * `region` are indexes in the current spec. ret->read_ms is 0 if this node isn't the leader, or has
- * no reading under the current spec. */
+/* Fills in `ret` with the latest reading of one capacity (a workload such as an ECS service) in one
+ * region. `service`, `capacity` and `region` are indexes in the current spec. ret->read_ms is 0 if
+ * this node isn't the leader, or has no reading under the current spec. */
 void capacity_watch_find_facts(const struct capacity_watch *watch, uint32_t service,
                                uint32_t capacity, uint32_t region, struct copies_facts *ret);
 

@@ -1,7 +1,7 @@
-/* Finds out which region serves a service that isn't adopted, when a person is about to adopt it.
- * The finder reads the service's zones, replica set and latch. It asks name servers if a zone can't
- * be read, because they still answer while Route 53's API is down. The finder changes nothing, and
- * explain/adoption.h judges what it has found. */
+/* Finds out which region serves a service, when a person is about to adopt it (put it under
+ * Noctua's control). The finder reads the service's zones, replica set and latch. The finder asks
+ * name servers if a zone can't be read, because they still answer while Route 53's API is down. The
+ * finder changes nothing, and explain/adoption.h judges what it has found. */
 #ifndef WATCH_FINDER_H
 #define WATCH_FINDER_H
 
@@ -11,21 +11,23 @@
 
 struct finder;
 
-/* Creates the poller (poller/poller.h). The caller closes the drivers. */
+/* Creates the poller (poller/poller.h) that finds out where services run before their adoption. The
+ * caller closes the drivers. */
 struct finder *finder_create(const struct poller_options *options,
                              struct driver *const drivers[TARGET_KIND_COUNT]);
 
-/* Returns what the service's targets show about where it runs. Returns NULL while they are still
- * being read; the caller should then call again soon. The result is valid until the next iteration
- * of the event loop.
+/* Returns what the service's targets (zones, replica set and latch) show about the region in which
+ * the service runs. Returns NULL while the targets are still being read; the caller should then
+ * call again soon. The result is valid until the next iteration of the event loop.
  *
  * With `wants_fresh`, the targets are read again if the finder has been idle for a few seconds.
  * Otherwise any result from the current spec and epoch is returned. */
 const struct whereabouts *finder_find(struct finder *finder, uint32_t service, bool wants_fresh);
 
-/* For each service that awaits adoption, raises epochs[service] to the highest epoch found in the
- * service's fences. This ensures that the adoption gets a higher epoch than any that the previous,
- * lost group has used. */
+/* For each service that awaits adoption, raises epochs[service] to the highest epoch (move number)
+ * found in the service's fences, the markers that moves leave in zones and replica sets. So if this
+ * group replaces a lost group of nodes, the adoption gets a higher epoch than any that the lost
+ * group used. */
 void finder_raise_epochs(const struct finder *finder, uint64_t epochs[SERVICE_MAX]);
 
 #endif

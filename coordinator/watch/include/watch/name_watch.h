@@ -1,21 +1,22 @@
 /* Collects the leader's warnings about the services' DNS names (driver/zone_survey.h).
  *
- * This watch has no schedule of its own. It examines the zone listings that the inspector reads
- * anyway, and then resolves the names that a listing alone can't settle. The watch reads a zone
- * itself only when a person is about to adopt a service. */
+ * This watch has no schedule of its own. It examines the zone listings that the inspector (the
+ * leader's periodic check of all targets) reads anyway, and then resolves the names that a listing
+ * alone can't settle. The watch reads a zone itself only when a person is about to adopt a
+ * service. */
 #ifndef WATCH_NAME_WATCH_H
 #define WATCH_NAME_WATCH_H
 
 #include "driver/zone_survey.h"
 #include "poller/poller.h"
 
-/* How long name_watch_survey waits for the provider and the resolver. */
+/* How long name_watch_survey waits for the DNS provider and the resolver. */
 #define NAME_SURVEY_MS 3000
 
 struct name_watch;
 
-/* Creates the poller (poller/poller.h). The caller closes the drivers. In all functions below,
- * `service` and `zone` are indexes in the spec. */
+/* Creates the poller (poller/poller.h) that collects warnings about DNS names. The caller closes
+ * the drivers. In all functions below, `service` and `zone` are indexes in the spec. */
 struct name_watch *name_watch_create(const struct poller_options *options,
                                      struct driver *const drivers[TARGET_KIND_COUNT]);
 
@@ -31,7 +32,8 @@ typedef void (*name_survey_cb)(void *context);
 
 /* Reads and examines the service's zones now. The callback is called exactly once, when the
  * findings are complete or after NAME_SURVEY_MS, and never from inside this call. While any service
- * is moving, no zone is read, because the move needs the provider's limited request rate. */
+ * is moving, no zone is read, because the DNS provider limits the rate of requests, and the move's
+ * requests must not be delayed. */
 void name_watch_survey(struct name_watch *watch, uint32_t service, name_survey_cb on_done,
                        void *context);
 

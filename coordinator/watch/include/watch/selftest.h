@@ -1,6 +1,6 @@
-/* Runs `noctuactl selftest` on the leader. The test checks that a zone accepts and refuses fenced
- * changes correctly. It uses two temporary records, and the same drivers as a move
- * (core/selftest.h).
+/* Runs `noctuactl selftest` on the leader. The test checks that a zone accepts a change only if the
+ * change expects the current value of the fence, a TXT record that guards against outdated
+ * requests. The test uses two temporary records, and the same drivers as a move (core/selftest.h).
  *
  * Only one test runs at a time. A test finishes and deletes its records even if the client
  * disconnects. A node that loses the leadership abandons its test, and the next test deletes any
@@ -14,7 +14,8 @@
 
 struct selftest;
 
-/* Creates the poller (poller/poller.h). The caller closes the drivers. */
+/* Creates the poller (poller/poller.h) that runs `noctuactl selftest`. The caller closes the
+ * drivers. */
 struct selftest *selftest_create(const struct poller_options *options,
                                  struct driver *const drivers[TARGET_KIND_COUNT]);
 

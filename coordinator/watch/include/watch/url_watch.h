@@ -11,11 +11,12 @@
 
 struct url_watch;
 
-/* Creates the poller (poller/poller.h). `client` is copied. */
+/* Creates the poller (poller/poller.h) that requests `public_url` in each region. `client` is
+ * copied. */
 struct url_watch *url_watch_create(const struct poller_options *options,
                                    const struct url_client *client);
-/* Copies the findings into the report's opinion of each service and region. The report must be for
- * the current spec. */
+/* Copies the results of this node's requests for `public_url` into its report to the leader, for
+ * each service and region. The report must be for the current spec. */
 void url_watch_add_to_report(const struct url_watch *watch, struct report *report);
 /* Tells whether this node's requests for the service's URL have succeeded before: in `region`
  * (URL_WORKED_THERE), only in other regions (URL_WORKED_ELSEWHERE), or in none. */
