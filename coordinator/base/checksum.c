@@ -74,8 +74,9 @@ bool checksum_json_holds(const char *bytes, size_t size_bytes) {
     for (size_t i = 0; i < strlen(JSON_MARKER); i++) {
         other_bytes += i >= size_bytes || bytes[i] != JSON_MARKER[i];
     }
-    /* A marker with one wrong byte is a damaged marker. With more, the file never had a
-     * checksum. */
+    /* A file with a checksum begins with the text JSON_MARKER. If only one byte differs from that
+     * text, the file counts as damaged. If more bytes differ, the file never had a checksum, and is
+     * accepted. */
     if (other_bytes > 1) {
         return true; /* no checksum */
     }

@@ -22,8 +22,8 @@ enum error_code directory_path(const char *directory, const char *name, char ret
 }
 
 /* Creates the directory with its final mode and group in a single mkdir(2). If they were only set
- * afterwards, a crash in between would leave them wrong for good, because a repeated command
- * doesn't change an existing directory. */
+ * afterwards, a crash in between would leave them wrong for good, because a later call of
+ * directory_make doesn't change an existing directory. */
 static int make_exactly(const char *directory, mode_t mode, gid_t group) {
     mode_t own_mask = umask(0);
     gid_t own_group = (gid_t)setfsgid(group);

@@ -1,4 +1,5 @@
-/* Encodes, checks and decodes backup files. codec/backup_codec.h has the layout. */
+/* Encodes, checks and decodes the file that `noctuactl backup` writes. That file holds Noctua's own
+ * state, not a service's data. codec/backup_codec.h has the layout. */
 #include "codec/backup_codec.h"
 
 #include <assert.h>
@@ -102,7 +103,8 @@ static enum error_code refuse_damaged(struct error *error, const char *how) {
     return error_set(error, ERROR_CORRUPT, "the backup is damaged: %s. Use another copy", how);
 }
 
-/* Checks the magic text and the seal, with which every version of the format begins. */
+/* Checks the magic text and the seal (the checksum of the first three fields), with which every
+ * version of the format begins. */
 static enum error_code check_beginning(const uint8_t *file, size_t size_bytes,
                                        struct error *error) {
     if (size_bytes == 0) {

@@ -1,4 +1,5 @@
-/* Distinguishes the fences that this group or its predecessors wrote from the fences of other
+/* A fence is a value in a DNS zone or replica set that identifies the last move. This file
+ * distinguishes the fences that this group or its predecessors wrote from the fences of other
  * groups (see core/adoption.h). */
 #include "core/adoption.h"
 
@@ -12,8 +13,9 @@ bool fence_is_of_stranger(const struct state *state, const char *text) {
     for (uint32_t i = 0; i < recovery->earlier_count; i++) {
         is_known = is_known || fence.incarnation == recovery->earlier[i];
     }
-    /* An incarnation below the oldest known one is no stranger: the group that was lost had already
-     * taken over from it. */
+    /* Each recovery gives the group a higher incarnation number. A fence with a number below the
+     * oldest known one doesn't count as another group's, because the lost group had already taken
+     * over from that fence's writer. */
     return !is_known && fence.incarnation > recovery->earlier[recovery->earlier_count - 1];
 }
 

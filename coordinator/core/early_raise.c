@@ -11,17 +11,19 @@
 #include "core/move.h"
 #include "plan_rules.h"
 
-/* Returns how many copies an early raise asks for. That is normally the number that a move would
- * ask for. But while a standby is still raised, the number is limited to that of the last early
- * raise. Otherwise it could grow with each false alarm: the active region's autoscaler adds copies
- * to work off the backlog, which raises the recorded peak. */
+/* Returns how many copies (pods, tasks or instances) an early raise asks for. That is normally the
+ * number that a move would ask for. But while a standby is still scaled up, the number is limited
+ * to that of the last early raise. Otherwise the number could grow with each false alarm: the
+ * active region's autoscaler adds copies to work off the backlog, which raises the recorded
+ * peak. */
 static uint32_t copies_to_ask(const struct state *state, uint32_t service, uint32_t capacity) {
     uint32_t wanted = capacity_wanted(state, service, capacity);
     uint32_t last = state->services[service].early_copies[capacity];
     return last != 0 && last < wanted ? last : wanted;
 }
 
-/* Whether an early raise would ask for more copies than a standby runs anyway. */
+/* Whether an early raise would ask for more copies (pods, tasks or instances) than a standby runs
+ * anyway. */
 static bool exceeds_standby(const struct state *state, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];
     bool exceeds = false;
@@ -31,8 +33,9 @@ static bool exceeds_standby(const struct state *state, uint32_t service) {
     return exceeds;
 }
 
-/* An early raise is allowed even if `cooldown`, `max_moves` or a half-moved service forbids an
- * automatic failover. A person may then order the failover, which needs the copies too. */
+/* An early raise (scaling up a standby before a failover is decided) is allowed even if `cooldown`,
+ * `max_moves` or a half-moved service forbids an automatic failover. A person may then order the
+ * failover, which needs the scaled-up standby too. */
 enum core_error early_raise_refusal(const struct state *state, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
@@ -69,9 +72,9 @@ uint32_t early_raise_choose(const struct state *state, const struct policy_input
         return NONE_INDEX;
     }
     uint32_t region = policy_choose_destination(state, input, service, why_not);
-    /* If no region qualifies for an automatic failover now, raise the first region that could still
-     * become the destination. A person may move to a region that is ruled out, and so may Noctua if
-     * the active region goes from failing some probes to being dead. */
+    /* If no region qualifies for an automatic failover now, scale up the first region that could
+     * still become the destination. A person may move to a region that is ruled out, and so may
+     * Noctua if the active region goes from failing some probes to being dead. */
     for (uint32_t r = 0; region == NONE_INDEX && r < state->spec.region_count; r++) {
         bool may_come =
             why_not[r] != GATE_MONGO_MEMBER && early_raise_refusal(state, service, r) == CORE_OK;
@@ -95,9 +98,10 @@ uint32_t early_raise_regions(const struct state *state, uint32_t service) {
 uint32_t early_raise_probed_regions(const struct state *state, uint32_t service) {
     uint32_t raised = early_raise_regions(state, service);
     uint32_t regions = 0;
-    /* Don't probe cold standbys if the active region is suspected because of errors. A cold standby
-     * counts as the better region only while it shows no errors itself, so probes that fail while
-     * it starts could close the confirm window. */
+    /* Don't probe cold standbys if the active region is suspected because it fails many probes. A
+     * cold standby (a region scaled to zero) counts as better than the active region only while it
+     * shows no errors itself, so probes that fail while it starts could close the confirm window,
+     * and so cancel the failover. */
     for (uint32_t r = 0; raised >> r != 0 && !errors_are_the_reason(state, service); r++) {
         regions |= (uint32_t)capacity_is_cold(state, service, r) << r;
     }

@@ -19,7 +19,7 @@ static bool follows_level4(const struct execution *execution) {
 }
 
 /* Whether the execution is a failover that was caused by errors (too many failed probes), and is
- * still waiting for its copies to start in the destination.
+ * still waiting for its copies (pods, tasks or instances) to start in the destination.
  *
  * Such a failover delays its cut-over until the step `capacity` has ended, unless the origin is
  * dead. A plan can't express a wait that depends on a region's health, so level4_hold_of enforces
@@ -49,8 +49,8 @@ static bool may_be_redirected(const struct state *state, uint32_t service) {
     return gate == GATE_COUNT || (GATE_BIT(gate) & gates_of_people) != 0;
 }
 
-/* Whether a step may go ahead although the destination is down. `origin` is the standing of the
- * region that the move leaves.
+/* Whether a step may go ahead although the destination is down. `origin` is the standing (recent
+ * health) of the region that the move leaves.
  *
  * A step `dns` may go ahead only if the region to which users are sent now is dead.
  *
@@ -64,8 +64,8 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
         uint32_t users = move_users_region(&state->services[service]);
         /* Change a zone only if the region to which that zone points now is dead. That region is
          * normally `users`. But `users` becomes the destination as soon as the first zone has been
-         * changed, while the other zones still point to the origin. In that case, test the origin's
-         * standing. */
+         * changed, while the other zones still point to the origin. In that case, test whether the
+         * origin is dead. */
         return (users == execution->to ? origin : standing_of(state, service, users)) ==
                STANDING_DEAD;
     }
@@ -73,10 +73,10 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
         return origin == STANDING_DEAD || (move_is_persons_failover(execution) &&
                                            standing_is_starting(state, service, execution->to));
     }
-    /* The step is `switch`. A cold standby gets the standing "dead" if its checks don't pass within
-     * the time that it has to start. But some checks can't pass until their region is the active
-     * one. So a failover out of a dead region switches to such a standby anyway, unless the move
-     * could be redirected to a third region. */
+    /* The step is `switch`. A cold standby (a region scaled to zero) counts as dead if its checks
+     * don't pass within the time that it has to start. But some checks can't pass until their
+     * region is the active one. So a failover out of a dead region switches to such a standby
+     * anyway, unless the move could be redirected to a third region. */
     return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&
            capacity_is_cold(state, service, execution->to) &&
            standing_of(state, service, execution->to) == STANDING_DEAD &&
@@ -98,8 +98,8 @@ enum move_hold level4_hold_of(const struct state *state, uint32_t service, enum 
     case STANDING_WELL:
         return HOLD_NONE;
     /* The destination is sick: it answers, but many of its probes fail. An automatic move waits if
-     * the origin is alive and the destination is not clearly better than the origin. But the move
-     * goes on if a database in the destination may already have been promoted
+     * the origin is alive and the destination's error rate is not clearly below the origin's. But
+     * the move goes on if a database in the destination may already have been promoted
      * (move_would_leave_parts), because the origin then can't serve any more. */
     case STANDING_SICK:
         return execution->automatic && standing_is_alive(origin) && !move_would_leave_parts(s) &&
@@ -269,9 +269,9 @@ enum gate level4_choose_turn(const struct state *state, const struct policy_inpu
     return best;
 }
 
-/* If the move that is being given up leads to a cold standby, remembers that the standby failed to
- * start. Without this record, an active region that keeps failing many probes would cause one
- * failover after another, and each would scale up the same standby. */
+/* If the move that is being given up leads to a cold standby (a region scaled to zero), remembers
+ * that the standby failed to start. Without this record, an active region that keeps failing many
+ * probes would cause one failover after another, and each would scale up the same standby. */
 static void note_failed_start(struct state *state, uint32_t service) {
     uint32_t cold = capacity_warming_region(state, service);
     if (cold != NONE_INDEX) {
@@ -312,7 +312,8 @@ void level4_turn(struct apply *a) {
     bool is_counted = was_counted && (undoes || execution->turn != TURN_REDIRECT);
     note_failed_start(a->state, c->service);
     turn_open(a, undoes, undoes ? WORDS_UNDO : WORDS_REDIRECT);
-    /* The group may have reached a higher level since the old move was opened. */
+    /* Keep the new move under the rules of feature level 4, even if the group has reached a higher
+     * level since the old move was opened. */
     execution->is_ruled = execution->has_untouched_zones = false;
     execution->is_counted = is_counted;
     for (uint32_t i = 0; undoes && i < execution->step_count; i++) {
@@ -329,8 +330,8 @@ void level4_turn(struct apply *a) {
 /* Whether a new failover out of the active region may replace the open move.
  *
  * Only a move whose destination is the active region can be replaced. Such a move has already
- * switched, or it mends a half-moved service. If the active region is down, finishing that move
- * helps nobody.
+ * switched, or it mends a half-moved service (one with parts in two regions). If the active region
+ * is down, finishing that move helps nobody.
  *
  * For a person's failover, this function checks that the active region has been voted down. An
  * automatic failover needs no such check, because it always follows a suspicion of that region. */
@@ -351,7 +352,8 @@ bool level4_gives_way(const struct service *service, bool automatic) {
 
 /* --- capacity and the lease --- */
 
-/* Whether this one gate fails for the open move's destination, and the person hasn't skipped it. */
+/* Whether this one gate fails for the open move's destination, and the person who ordered the move
+ * hasn't skipped that gate. */
 static bool gate_fails(const struct state *state, uint32_t service, enum gate gate) {
     const struct execution *execution = &state->services[service].execution;
     return !operator_gates_pass(state, service, execution->to,
@@ -385,8 +387,8 @@ const char *level4_capacity_objection(const struct state *state, uint32_t servic
 }
 
 /* Whether the origin still gets its lease although a move is open. In a switchover, and in a
- * failover because of errors, the origin is alive, so it keeps the lease until the cut-over
- * begins. */
+ * failover caused by many failing probes, the origin is alive, so it keeps the lease until the
+ * cut-over begins. */
 bool level4_keeps_lease(const struct execution *execution) {
     const struct step *lease = execution_find_step(execution, STEP_LEASE);
     bool leaves_living = execution->kind == EXECUTION_SWITCHOVER || execution->of_errors;

@@ -10,9 +10,9 @@
 #define SWITCH_MS 2000
 /* AWS says that a change usually reaches all of Route 53's name servers within this time. */
 #define SYNC_MS 60000
-/* The time in which a change reaches all name servers of an own zone. The primary server serves the
- * change at once, and notifies its secondaries. The DNS server Knot waits about a second before it
- * notifies them. */
+/* The time in which a change reaches all name servers of a zone that the operator hosts, instead of
+ * Route 53. The primary server serves the change at once, and notifies its secondaries. The DNS
+ * server Knot waits about a second before it notifies them. */
 #define NOTIFY_MS 2000
 
 static uint64_t whole_seconds_ms(uint64_t ms) {
@@ -36,8 +36,9 @@ static uint64_t propagation_ms(const struct spec_service *spec, bool by_latch) {
 struct promise_times promise_times_of_spec(const struct spec_service *spec, uint64_t confirm_ms,
                                            bool by_latch) {
     struct promise_times times = {.copies_early = spec->policy.prepare == PREPARE_SUSPECTED};
-    /* If the service has no database to promote, the cut-over begins only when the copies are
-     * ready, so the wait for the lease doesn't overlap with their start. */
+    /* If the service has no database to promote, the cut-over begins only when the new region's
+     * copies (pods, tasks or instances) are ready, so the wait for the lease doesn't overlap with
+     * their start. */
     times.copies_first = !spec_has_promotion(spec);
     uint64_t *ms = times.ms;
     ms[PART_CONFIRM] = whole_seconds_ms(confirm_ms);
@@ -56,7 +57,8 @@ struct promise_times promise_times_of_spec(const struct spec_service *spec, uint
     return times;
 }
 
-/* Returns the sum of the known parts from `first` to `last`. */
+/* Returns the total duration of the parts from `first` to `last`, leaving out those of unknown
+ * duration. */
 static uint64_t known_ms(const struct promise *promise, enum promise_part first,
                          enum promise_part last) {
     assert(first <= last && last < PART_COUNT);
@@ -72,8 +74,8 @@ struct promise promise_add_up(const struct promise_times *times) {
     for (unsigned part = 0; part < PART_COUNT; part++) {
         promise.ms[part] = whole_seconds_ms(times->ms[part]);
     }
-    /* The copies start while other parts go on, so count only the time by which they take
-     * longer. */
+    /* The new region scales up while other parts of the move go on, so count only the time by which
+     * scaling up outlasts those parts. */
     uint64_t beside_ms =
         (times->copies_early ? known_ms(&promise, PART_CONFIRM, PART_CONFIRM) : 0) +
         (times->copies_first ? 0 : known_ms(&promise, PART_DEBTS, PART_RUNBOOK));

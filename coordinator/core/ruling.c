@@ -1,4 +1,5 @@
-/* The words of the rule's reasons, and the comparison of rulings (core/ruling.h). */
+/* Compares rulings, which are the answers of the rule for moves (core/ruling.h), and provides the
+ * texts for the reasons that a ruling gives. */
 #include "core/ruling.h"
 
 #include <stddef.h>

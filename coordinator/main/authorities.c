@@ -1,7 +1,8 @@
 /* Detects a data directory that belongs to an earlier group with the same group and node names.
  * Every `noctuactl init` makes a new certificate authority (CA), so the CA identifies the group. A
  * running node records its CAs in the file `authorities` in its data directory, and `noctuad
- * install` compares the bundle's CAs with that file.
+ * install` compares that file with the CAs in the bundle (the node's installation file from
+ * `noctuactl init`).
  *
  * A starting node doesn't make this comparison, because a person may replace the CA while the node
  * is stopped. */

@@ -6,7 +6,8 @@
  * each check, because a certificate may just not be valid yet. Meanwhile the node keeps its old
  * identity, and reports the cause.
  *
- * The same thread records the CAs of each identity in the data directory (authorities.c). */
+ * The same thread records the CAs of each identity (the loaded certificates and key) in the data
+ * directory (authorities.c). */
 #include "main/node.h"
 
 #include <assert.h>
@@ -22,11 +23,11 @@ struct certificate_watch {
     uv_timer_t timer;
     uv_work_t work;
 
-    struct tls_identity *running; /* a reference to the node's identity when the look began */
-    uint64_t stamp;               /* the files' tls_directory_stamp at the last look */
+    struct tls_identity *running; /* a reference to the node's identity when look() was queued */
+    uint64_t stamp;               /* the files' tls_directory_stamp at the last call of look() */
     enum { FILES_IN_USE, FILES_CHANGING, FILES_LOADED, FILES_REFUSED } result;
-    struct tls_identity *loaded; /* with FILES_LOADED */
-    struct error error;          /* with FILES_REFUSED */
+    struct tls_identity *loaded; /* set if `result` is FILES_LOADED */
+    struct error error;          /* set if `result` is FILES_REFUSED */
     struct tls_identity *noted;  /* a reference to the identity whose CAs were last recorded */
 };
 
@@ -109,7 +110,7 @@ static void on_looked(uv_work_t *work, int status) {
 static void on_timer(uv_timer_t *timer) {
     struct certificate_watch *watch = timer->data;
     if (!watch->node->stopping) {
-        assert(watch->running == NULL && watch->loaded == NULL); /* no look is under way */
+        assert(watch->running == NULL && watch->loaded == NULL); /* look() isn't running */
         watch->running = tls_identity_ref(watch->node->identity);
         (void)uv_queue_work(watch->node->loop, &watch->work, look, on_looked);
     }

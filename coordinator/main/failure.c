@@ -25,8 +25,8 @@ void node_describe_failure(const struct noctuad *node, const struct error *error
                       error->code == ERROR_CORRUPT ? advice_on_damage(node) : "");
 }
 
-/* Logs the failure with its advice, and pages the person on call. The page has no room for the
- * advice, so it gives only the cause, and refers to the log. */
+/* Logs the failure with its advice, and pages the person on call. The pager message has no room for
+ * the advice, so it gives only the cause, and refers to the log. */
 void node_log_and_page_failure(const struct noctuad *node, const struct error *error) {
     char why[NODE_FAILURE_SIZE];
     struct error paged = *error;

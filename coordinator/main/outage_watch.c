@@ -1,6 +1,7 @@
-/* Proposes OUTAGE entries, which record the course of an outage in the ledger. This poller sends no
- * requests itself. While an outage is open, it gathers the leader's facts, and outage_find_news
- * (explain/outage_news.h) decides whether they contain anything new to record. */
+/* Proposes OUTAGE entries, which record the course of an outage in the ledger (the state's history
+ * of outages). This poller sends no requests itself. While an outage is open, it gathers the
+ * leader's facts, and outage_find_news (explain/outage_news.h) decides whether they contain
+ * anything new to record. */
 #include "main/node.h"
 
 #include <assert.h>
@@ -8,8 +9,8 @@
 
 #include "explain/outage_news.h"
 
-/* The pause after a proposal has failed or was refused, so that retries can't flood the Raft
- * log. */
+/* How long the leader waits after its proposal of an OUTAGE entry has failed or was refused, so
+ * that retries can't flood the Raft log. */
 #define AFTER_REFUSAL_MS 250
 
 struct outage_watch {

@@ -1,9 +1,9 @@
 /* Compares the nodes' states, so that damage stays with the damaged node (invariant 47).
  *
- * In an audit, the leader asks each member for the digest of its state after one log entry, the
- * last that the leader has applied. A link delivers messages in order, so the question reaches a
- * member before the news of any later commit. So no member has applied a later entry yet, however
- * busy the log is. The digest that a majority of the voters has counts as correct:
+ * In an audit, the leader asks each member for the digest (a hash) of its state after one log
+ * entry, the last that the leader has applied. A link delivers messages in order, so the question
+ * reaches a member before the news of any later commit. So no member has applied a later entry yet,
+ * however busy the log is. The digest that a majority of the voters has counts as correct:
  *
  *   - A follower with another digest gets the leader's state (repair.c).
  *   - A leader with another digest is damaged itself, and hands the leadership over.
@@ -23,8 +23,11 @@
 #include "base/text.h"
 #include "replica_private.h"
 
-#define AUDIT_EVERY_MS 2000    /* while the state changes; a digest may take milliseconds */
-#define AUDIT_PATIENCE_MS 5000 /* for a linked member that doesn't answer */
+/* How often the leader compares the nodes' states while the state keeps changing. It doesn't do so
+ * more often, because hashing a state may take milliseconds. */
+#define AUDIT_EVERY_MS 2000
+/* How long the leader waits for a connected member to answer an audit. */
+#define AUDIT_PATIENCE_MS 5000
 
 static void send_audit(struct replica *replica, uint64_t to, const struct wire_audit *audit) {
     uint8_t bytes[WIRE_AUDIT_BYTES];
@@ -116,7 +119,7 @@ static const uint8_t *find_majority(const struct replica *replica) {
 }
 
 /* Returns a voter whose digest differs from the leader's, or NULL. Prefers a voter whose state is
- * proven (see enum trust). */
+ * proven, that is, has passed a checksum or an audit (see enum trust). */
 static const struct peer *find_rival(const struct replica *replica) {
     const struct peer *rival = NULL;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -169,9 +172,10 @@ static void log_digests(const struct replica *replica) {
 /* Handles an audit in which no digest has a majority so far. Returns true if all expected answers
  * are in, and none contradicts the leader.
  *
- * If the leader's own state is unproven and its leadership isn't announced yet, it gives the
- * leadership up if answers are overdue, or to a differing voter whose state is proven. A proven
- * state is more likely to be right. Any other difference is recorded as a dispute. */
+ * A state is unproven if no checksum or audit has confirmed it. A leader with such a state that
+ * hasn't begun to act yet steps down if answers are overdue. It also hands over to a voter whose
+ * state differs and is proven, because that state is more likely to be right. Any other difference
+ * is recorded as a dispute. */
 static bool judge_without_majority(struct replica *replica) {
     struct audit *audit = &replica->audit;
     const struct peer *rival = find_rival(replica);
@@ -194,9 +198,9 @@ static bool judge_without_majority(struct replica *replica) {
     return false;
 }
 
-/* Draws the conclusions from the answers so far. If the majority contradicts the leader, marks the
- * leader's own state as damaged. Otherwise notes the damaged followers, and repairs them once the
- * leader's state is confirmed. */
+/* Evaluates the answers that the audit has received so far. If the majority contradicts the leader,
+ * marks the leader's own state as damaged. Otherwise notes the damaged followers, and repairs them
+ * once the leader's state is confirmed. */
 static void judge(struct replica *replica) {
     struct audit *audit = &replica->audit;
     const uint8_t *right = find_majority(replica);
@@ -306,8 +310,9 @@ static bool is_audit_due(const struct replica *replica) {
     if (!has_changed || lacks_answer || find_rival(replica) != NULL) {
         return false;
     }
-    /* Until an audit has passed, repeat it as soon as the state has changed. The log then stops at
-     * the entry LEADER, and the reports of older versions will have the digest for that entry. */
+    /* Until an audit has passed, repeat it as soon as the state has changed. A new leader appends
+     * nothing after its entry LEADER until then. So nodes of older versions, which report a digest
+     * only while the log is idle, will report the digest for that entry. */
     return !audit->has_passed ||
            clock_boottime_ms(replica->clock) - audit->began_ms >= AUDIT_EVERY_MS;
 }

@@ -20,7 +20,7 @@
 
 typedef long (*syscall_function)(long number, ...);
 
-/* raft_uv has one AIO context for each segment that it writes. */
+/* raft_uv has one AIO context for each segment (file of the Raft log) that it writes. */
 struct segment {
     long context; /* the AIO context, or 0 if this array element is unused */
     int fd;       /* our duplicate of the segment's file descriptor, or -1 */
@@ -79,7 +79,7 @@ static void *destroy_thread(void *argument) {
 }
 
 /* Returns the entry for the AIO context, and adds one if there is none. Returns NULL instead of
- * adding if the offloading is off, or if the array is full. The caller holds the mutex. */
+ * adding if kernel_aio_offload is off, or if the array is full. The caller holds the mutex. */
 static struct segment *segment_of(long context) {
     struct segment *unused = NULL;
     for (size_t i = 0; i < SEGMENT_MAX; i++) {
@@ -97,7 +97,7 @@ static struct segment *segment_of(long context) {
 
 /* Called for each io_submit(2). Returns false if the write must be refused because it has
  * RWF_NOWAIT. Otherwise duplicates the segment's file descriptor at the first write, so that
- * raft_uv's close(2) won't be the last one (see kernel_aio.h). */
+ * raft_uv's close(2) won't be the file's last close, which may wait for the disk. */
 static bool admit_write(long context, const struct iocb *request) {
     pthread_mutex_lock(&shared.mutex);
     bool is_refused = shared.on && (request->aio_rw_flags & RWF_NOWAIT) != 0;

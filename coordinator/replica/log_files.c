@@ -9,8 +9,9 @@
  *
  * So the log is the one unbroken run of closed segments that connects to the newest snapshot, and
  * any other closed segment may be a leftover. Both operations first close all segments that have
- * entries, and lower the high-water mark (mark.h) to the log's new end. These two signs distinguish
- * the leftovers of an interrupted operation from a log that has lost a segment. */
+ * entries, and lower the high-water mark (the highest acknowledged log index, see mark.h) to the
+ * log's new end. These two signs distinguish the leftovers of an interrupted operation from a log
+ * that has lost a segment. */
 #include "log_files.h"
 
 #include <assert.h>
@@ -31,9 +32,9 @@
 #define BLAME "load closed segment " /* the start of libraft's error about a damaged segment */
 #define INDEX_DIGITS 16
 #define NAME_BYTES_MAX 127 /* libraft fails an assertion for a longer name */
-/* The size to which an open segment is padded (see make_room_at_end). It is the size of a full
- * segment, plus the longest batch header that libraft tries to read, which is half a segment and 16
- * bytes. */
+/* The size to which an open segment (a log file that libraft was still writing) is padded (see
+ * make_room_at_end). It is the size of a full segment, plus the longest batch header that libraft
+ * tries to read, which is half a segment and 16 bytes. */
 #define OPEN_SEGMENT_BYTES (SEGMENT_KIB * 1024 / 2 * 3 + 16)
 
 /* The files of raft/, sorted by name. In that order, closed segments are sorted by their first
@@ -70,17 +71,17 @@ static bool parse_name(const char *name, const char *prefix, uint64_t numbers[],
     return rest != NULL && rest[0] == '\0';
 }
 
-/* Returns whether file `i` is a closed segment. If so, stores its first and last log index, which
- * make up its name, in `range`. */
+/* Returns whether file `i` is a closed segment (a finished file of the Raft log). If so, stores its
+ * first and last log index, which make up its name, in `range`. */
 static bool parse_closed(const struct listing *listing, int i, uint64_t range[2]) {
     const char *name = listing->files[i]->d_name;
     return strlen(name) == 2 * INDEX_DIGITS + 1 && name[INDEX_DIGITS] == '-' &&
            parse_name(name, "", range, 2) && range[0] >= 1 && range[0] <= range[1];
 }
 
-/* Returns whether file `i` is a foreign file that would make libraft fail. That is so if its name
- * is too long, or if libraft would mistake it for a closed segment, as it does with any name that
- * matches the format below. */
+/* Returns whether file `i` is no part of the Raft log, and would make libraft fail. That is so if
+ * its name is too long, or if libraft would mistake it for a closed segment, as it does with any
+ * name that matches the format below. */
 static bool is_stray(const struct listing *listing, int i) {
     const char *name = listing->files[i]->d_name;
     uint64_t range[2];
@@ -278,8 +279,9 @@ static enum error_code remove_leftovers(const struct listing *listing, uint64_t 
                          listing->orphan);
     }
     uint64_t after_gap = find_gap(listing);
-    /* A high-water mark of 0 means that the mark's file was lost. The mark then can't prove that
-     * the entries after a gap were discarded on purpose. */
+    /* The high-water mark is the highest acknowledged log index, stored in a file of its own. A
+     * mark of 0 means that this file was lost. The mark then can't prove that the entries after a
+     * gap were discarded on purpose. */
     bool was_interrupted = high_water <= listing->last_index && !has_open_entries(listing) &&
                            (high_water != 0 || after_gap == 0);
     if (was_interrupted) {
@@ -293,9 +295,9 @@ static enum error_code remove_leftovers(const struct listing *listing, uint64_t 
                                       listing->folder, after_gap);
 }
 
-/* Syncs the files that hold the term, the vote and the high-water mark. If the previous process was
- * killed, its last writes to them may be only in the page cache. This process acts on what it reads
- * there, so those values must survive a loss of power. */
+/* Syncs the files that hold the term, the vote and the high-water mark (the highest acknowledged
+ * log index). If the previous process was killed, its last writes to them may be only in the page
+ * cache. This process acts on what it reads there, so those values must survive a loss of power. */
 static enum error_code sync_small_files(const char *directory, struct error *error) {
     static const char *const names[] = {"high-water", "raft/metadata1", "raft/metadata2", "raft"};
     enum error_code code = ERROR_OK;

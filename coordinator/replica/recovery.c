@@ -32,8 +32,9 @@ static enum error_code describe_loaded(struct replica *replica, uint64_t next_bo
     return ERROR_OK;
 }
 
-/* Opens the data directory. Passes 0 as the wall time, so that the boot number rises by exactly
- * one. recovery_replace_log relies on that to notice whether the node has run in between. */
+/* Opens the data directory. Passes 0 as the wall time, so that the directory's boot number (a
+ * counter of its openings) rises by exactly one. recovery_replace_log relies on that to notice
+ * whether the node has run in between. */
 static enum error_code open_storage(const struct replica_options *options, struct storage *storage,
                                     struct error *error) {
     return storage_open(storage, options->directory, options->cluster, options->node,

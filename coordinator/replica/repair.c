@@ -14,8 +14,8 @@
 #include "replica_private.h"
 
 #define REPAIR_EVERY_MS 1000
-/* A peer's repairs are recorded in the Raft log at most this often, because a bug may damage its
- * state again and again. */
+/* The leader records in the Raft log at most this often that it has replaced a peer's damaged
+ * state, because a bug may damage that state again and again. */
 #define RECORD_EVERY_MS 60000
 
 /* --- the damaged node --- */

@@ -38,8 +38,8 @@ static void fill_hello(struct peer_hello *hello, void *context) {
     (void)TEXT_COPY(hello->version, call->options->version);
 }
 
-/* Notes a peer that runs and has a log, and refuses every link. A peer that still waits for its
- * first start, or to be added to the group, has none of the group's data, and doesn't count. */
+/* Notes a peer that runs and has a log, and refuses every connection. A peer that still waits for
+ * its first start, or to be added to the group, has none of the group's data, and doesn't count. */
 static enum peers_refusal check_hello(const struct peer_hello *hello, struct error *reason,
                                       void *context) {
     struct roll_call *call = context;
@@ -61,7 +61,7 @@ static void on_refused(uint64_t id, enum peers_refusal refusal, const char *reas
     }
 }
 
-/* No link comes up, so no message arrives. */
+/* check_hello refuses every connection, so no message ever arrives. */
 static void ignore_message(uint64_t id, enum peers_message type, const uint8_t *payload,
                            size_t size_bytes, void *context) {
     (void)id, (void)type, (void)payload, (void)size_bytes, (void)context;

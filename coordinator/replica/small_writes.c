@@ -1,6 +1,7 @@
-/* Stores the term, the vote, the high-water mark and the peers' marks, and measures the free
- * space, without making the main loop wait for the disk. Requests are collected in a batch, and a
- * thread of libuv's pool carries out one batch at a time.
+/* Stores Raft's term and vote, the high-water mark (the highest acknowledged log index) and the
+ * peers' marks (what the other nodes have reported to hold), and measures the free space, without
+ * making the main loop wait for the disk. Requests are collected in a batch, and a thread of
+ * libuv's pool carries out one batch at a time.
  *
  * libraft assumes that a term or a vote is durable as soon as its call to store it returns. So this
  * file delays everything that could reveal a new value before it is really on the disk:
@@ -126,7 +127,7 @@ void replica_begin_writes(struct replica *replica) {
         return;
     }
     /* If the replica has failed, write nothing more, but still run an empty batch. Its completion
-     * resumes the waiters in the usual way. */
+     * resumes the operations that wait for a batch, in the usual way. */
     writes->wanted.high_water = writes->high_water;
     writes->under_way = replica->failed ? (struct small_batch){0} : writes->wanted;
     writes->wanted = (struct small_batch){0};
@@ -144,8 +145,8 @@ void replica_drain_writes(struct replica *replica, void (*on_drained)(struct rep
     }
 }
 
-/* Returns the batch that collects new writes, and asks for it to be run. It begins in the loop's
- * next turn, or when the batch that is under way has ended. */
+/* Returns the batch that collects new writes, and asks for it to be run. That batch begins in the
+ * loop's next turn, or when the batch that is under way has ended. */
 static struct small_batch *next_batch(struct replica *replica) {
     replica->writes.is_wanted = true;
     replica_wake(replica);

@@ -69,8 +69,8 @@ static enum error_code copy_file(const char *from, const char *to, bool is_wante
 
 struct copying {
     const struct trial *trial;
-    /* The disk space that open log segments take. It counts as free, because a start truncates
-     * those segments to their content, or deletes them. */
+    /* The disk space that open log segments take. It counts as free, because a start of the node
+     * truncates those segments to their content, or deletes them. */
     uint64_t reclaimed_bytes;
 };
 
@@ -83,7 +83,8 @@ static enum error_code copy_folder(struct copying *copying, const char *from, co
                                    bool is_log, struct error *error);
 
 /* Copies one entry of a folder. `is_log` says that the folder is raft/. All other subfolders are
- * created empty, because they hold what a start doesn't read, such as the output of programs. */
+ * created empty, because they hold what a starting node doesn't read, such as the output of
+ * programs. */
 static enum error_code copy_entry(struct copying *copying, const char *from_folder,
                                   const char *to_folder, const char *name, bool is_log,
                                   struct error *error) {

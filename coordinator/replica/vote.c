@@ -15,8 +15,8 @@
 #include "replica_private.h"
 
 #define VOTE_MAGIC UINT64_C(0x6e6f637475615654)
-/* The stored term counts as damaged if it exceeds the terms of both the copy and the log by more
- * than this number. */
+/* The stored term counts as damaged if it exceeds the terms of both the checksummed copy (the file
+ * `vote`) and the log by more than this number. */
 #define TERM_LEAD_MAX (UINT64_C(1) << 20)
 
 enum { WORD_TERM, WORD_VOTE, WORD_COUNT };

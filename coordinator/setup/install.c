@@ -1,10 +1,11 @@
-/* `noctuad install` puts the files of a bundle (config/bundle.h) in their places. It replaces no
- * file, and never touches the data directory: the node makes that itself, after `first_start` has
- * asked the peers. So installing a bundle again on a wiped machine can't create a node that has
- * forgotten its vote and votes twice.
+/* `noctuad install` unpacks a bundle (config/bundle.h): the file from `noctuactl init` that holds
+ * one node's configuration, certificates and secrets. The installation replaces no file, and never
+ * touches the data directory: the node makes that itself, after `first_start` has asked the peers.
+ * So installing a bundle again on a wiped machine can't create a node that has forgotten its vote
+ * and votes twice.
  *
  * The node's key is written first. A machine that has the bundle's key is this node's machine, so
- * the command may be repeated there, and adds what is missing. */
+ * `noctuad install` may be repeated there, and adds what is missing. */
 #include "setup/install.h"
 
 #include <assert.h>
@@ -51,8 +52,9 @@ struct work {
 
 /* --- the bundle --- */
 
-/* Reads the bundle from `path`, or from standard input if `path` is NULL. Unlike file_read, this
- * also works for a pipe. `text` has room for BUNDLE_TEXT_MAX + 1 bytes. */
+/* Reads the bundle (the node's installation file) from `path`, or from standard input if `path` is
+ * NULL. Unlike file_read, this also works for a pipe. `text` has room for BUNDLE_TEXT_MAX + 1
+ * bytes. */
 static enum error_code read_text(const char *path, char *text, size_t *ret_size_bytes,
                                  struct error *error) {
     if (path == NULL && isatty(STDIN_FILENO) != 0) {
@@ -78,8 +80,9 @@ static enum error_code read_text(const char *path, char *text, size_t *ret_size_
     return code;
 }
 
-/* Checks that `path` is the subdirectory named `key` of the configuration's directory. The command
- * usually runs as root, so a bundle must not be able to make it write anywhere else. */
+/* Checks that `path`, the value of the configuration's key `key`, is the subdirectory of that name
+ * beside the configuration file. `noctuad install` usually runs as root, so the bundle (the
+ * installation file that it unpacks) must not be able to direct its writes anywhere else. */
 static enum error_code check_is_beside(const struct work *work, const char *key, const char *path,
                                        struct error *error) {
     char beside[PATH_MAX];
@@ -138,9 +141,9 @@ static enum error_code list_targets(struct work *work, struct error *error) {
     return ERROR_OK;
 }
 
-/* Loads the bundle's certificate and key as the node will, but from a temporary copy. This check
- * must precede the installation: once a damaged key is installed, this machine would refuse the
- * intact bundle, because its key differs. */
+/* Loads the certificate and key of the bundle (the node's installation file) as the node will, but
+ * from a temporary copy. This check must precede the installation: once a damaged key is installed,
+ * this machine would refuse the intact bundle, because its key differs. */
 static enum error_code load_certificate(const struct work *work, struct tls_identity **ret_identity,
                                         struct error *error) {
     struct node_config config = work->installation.config;
@@ -185,10 +188,10 @@ static void tell_whose_machine(const struct installation *installation) {
     }
 }
 
-/* Checks that this machine isn't set up for another node. A machine that already has the bundle's
- * key passes. Any other machine is refused if it has another node's data, or a file that differs
- * from the bundle's. This node's own data is accepted, because a rebuilt machine may have kept its
- * data but not its key. */
+/* Checks that this machine isn't set up for another node. A machine passes if it already has the
+ * private key that is in the bundle (the node's installation file). Any other machine is refused if
+ * it has another node's data, or a file that differs from the bundle's. This node's own data is
+ * accepted, because a rebuilt machine may have kept its data but not its key. */
 static enum error_code check_is_free(const struct work *work, struct error *error) {
     const struct node_config *config = &work->installation.config;
     if (work->targets[0].presence == FILE_SAME) {

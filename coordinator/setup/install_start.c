@@ -17,8 +17,8 @@
 
 #define UNIT "noctuad.service"
 #define LOOK_EVERY_MS 200
-/* How long to watch a node that waits for its peers. A running peer tries to connect at least every
- * 2 s, and `first_start` needs two rounds of contact. */
+/* How long `noctuad install` keeps watching a started node that waits for its peers. A running peer
+ * tries to connect at least every 2 s, and `first_start` needs two rounds of contact. */
 #define PEERS_WITHIN_MS 6000
 #define START_WITHIN_MS 120000
 #define OUTPUT_SIZE 2048
@@ -108,7 +108,8 @@ static enum unit_state await_unit(char ret_peers[OUTPUT_SIZE]) {
     }
 }
 
-/* Shows the log, and stops the unit, which would otherwise fail again every two seconds. */
+/* Shows the failed node's log, and stops its systemd unit, which would otherwise fail again every
+ * two seconds. */
 static void tell_of_failure(const char *node, uint64_t since_ms) {
     char since[48];
     (void)snprintf(since, sizeof since, "--since=@%llu.%03u", (unsigned long long)(since_ms / 1000),
@@ -128,8 +129,8 @@ static int start_unit(const struct installation *installation) {
     const char *node = installation->config.node;
     char peers[OUTPUT_SIZE] = "";
     uint64_t since_ms = clock_wall_ms(&clock_system);
-    /* Leave the node alone if it is running and this command has written no file. In any other case
-     * restart the unit, because an existing process may have read older files. */
+    /* Leave the node alone if it is running and this installation has written no file. In any other
+     * case restart the unit, because an existing process may have read older files. */
     bool stays = !installation->has_written && read_unit(peers) == UNIT_RUNS;
     bool is_started = run(WORDS("systemctl", "enable", "--quiet", UNIT)) &&
                       (stays || (run(WORDS("systemctl", "stop", UNIT)) &&

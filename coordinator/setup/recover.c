@@ -1,7 +1,7 @@
 /* `noctuad recover` and `noctuad restore FILE` turn this node into a new group of one node. They
- * differ only in the source of the state, which is the node's own log or a backup. Both show the
- * source, look for nodes that still run, ask the person, and only then change the data directory
- * (replica/recovery.h). */
+ * differ only in the source of the state, which is the node's own log or a backup. Both commands
+ * show the source, look for nodes that still run, ask the person, and only then change the data
+ * directory (replica/recovery.h). */
 #include "setup/recover.h"
 
 #include <assert.h>
@@ -206,9 +206,9 @@ static enum error_code make_group(struct work *work) {
     return ERROR_OK;
 }
 
-/* Does everything that precedes the change of the data directory: loads and prints the source,
- * checks that no other node runs, and asks the person. Sets *ret_is_due to true if the caller is to
- * make the new group. */
+/* Does everything that precedes the change of the data directory: loads and prints the state to
+ * recover from, checks that no other node runs, and asks the person. Sets *ret_is_due to true if
+ * the caller is to make the new group. */
 static enum error_code prepare(struct work *work, bool *ret_is_due) {
     const struct recover_request *request = work->request;
     if (find_source(work) != ERROR_OK) {
@@ -219,7 +219,7 @@ static enum error_code prepare(struct work *work, bool *ret_is_due) {
         return ERROR_OK;
     }
     if (request->backup == NULL && work->held.votes_alone) {
-        /* A repeated command also ends here if the first attempt was interrupted after it had
+        /* A second `noctuad recover` also ends here if the first one was interrupted after it had
          * replaced the log. */
         (void)printf("Node %s is its group's only voter, so it needs no recovery, only a start.\n",
                      work->options.node);

@@ -20,7 +20,8 @@ static bool is_under_way(const struct execution *execution) {
     return execution->begun_index != 0 && execution_is_moving(execution);
 }
 
-/* Saves in `before` where the copy says that the service was, for the adoption that follows. */
+/* Saves in `before` where the service was according to the recovered state. The adoption that
+ * follows the recovery needs that. */
 static void remember_service(const struct state *state, struct service *s) {
     const struct execution *execution = &s->execution;
     bool moves = execution_kind_moves(execution->kind);
@@ -36,7 +37,8 @@ static void remember_service(const struct state *state, struct service *s) {
 }
 
 /* Ends the service's open operation. An unfinished step that has sent a request with a fence
- * becomes a debt, whatever the kind of operation, because that request may still take effect. */
+ * becomes a debt (a record that the request may still take effect), whatever the kind of
+ * operation. */
 static void end_execution(struct apply *a, uint32_t service) {
     struct service *s = &a->state->services[service];
     struct execution *execution = &s->execution;
@@ -62,8 +64,9 @@ static void end_execution(struct apply *a, uint32_t service) {
     execution_give_way(a, service, ENDING_NONE);
 }
 
-/* Forgets which runs are due, because the lost group may already have begun them. With `slot_ms` at
- * 0, a schedule only records its current slot, and begins no run for it (see schedule_counts). */
+/* Forgets which runs of runbooks are due, because the lost group may already have begun them. With
+ * `slot_ms` at 0, a schedule only records its current time slot, and begins no run for that slot
+ * (see schedule_counts). */
 static void forget_due_runs(struct service *s) {
     for (uint32_t i = 0; i < RUNBOOK_MAX; i++) {
         s->records[i].slot_ms = 0;
@@ -147,8 +150,9 @@ enum core_error apply_recover(struct apply *a) {
         !text_is_name(c->node.name, NAME_SIZE - 1)) {
         return CORE_MALFORMED;
     }
-    /* Recover the services before the incarnation changes, because the debts that this creates must
-     * name the old incarnation. */
+    /* Recover the services before the incarnation changes, because the debts (records of requests
+     * that may still take effect) that this creates must name the old incarnation, under which
+     * those requests were sent. */
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         recover_service(a, s);
     }

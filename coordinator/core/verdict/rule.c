@@ -8,7 +8,7 @@
  * cut-over is *fruitless* if it ends without moving the users.
  *
  * The simulator (tests/sim) scores this rule by the service that users get. Each clause that its
- * nights can reach has a mutant (a deliberate bug) that the score must detect. */
+ * simulated scenarios can reach has a mutant (a deliberate bug) that the score must detect. */
 #include "core/rule.h"
 
 #include <assert.h>
@@ -17,9 +17,10 @@
 #include "core/clocks.h"
 #include "core/errors.h"
 
-/* How long a failed step, or copies that didn't start in time, count against a region. */
+/* How long the rule holds it against a region that a step failed there, or that its copies (pods,
+ * tasks or instances) didn't start in time. */
 #define REMEMBER_MS UINT64_C(3600000)
-/* A region with errors may look dead by chance, but not for longer than this time. */
+/* A region that fails many probes may look dead by chance, but not for longer than this time. */
 #define CHANCE_MS UINT64_C(30000)
 #define LONG_WAIT 4 /* a long wait lasts this many times `confirm` */
 
@@ -28,7 +29,7 @@ struct judging {
     const struct situation *is;
     const struct move_facts *move;
     struct ruling *ruling;
-    /* Whether the users' region is lost (see find_lost). */
+    /* Whether the users' region is lost: it is dead, or its primary can't return (find_lost). */
     bool is_lost;
 };
 
@@ -49,20 +50,20 @@ static uint64_t at_most(const struct judging *j, uint64_t deadline_ms, uint64_t 
     return deadline_ms > latest_ms + CLOCK_SPREAD_MAX_MS ? latest_ms : deadline_ms;
 }
 
-/* --- 6. An outage that Noctua's own steps may have caused is excused: it is no evidence --- */
+/* --- 6. An outage that Noctua's own steps may have caused doesn't count against the region --- */
 
 static bool is_voted_down(const struct judging *j, uint32_t r) {
     return !standing_is_alive(j->is->regions[r].standing);
 }
 
-/* Whether `r` is the users' region, and a move has taken its lease, its primary or its store. */
+/* Whether `r` is the users' region, and a move has taken its lease or its writable database. */
 static bool is_deprived(const struct judging *j, uint32_t r) {
     return r == j->is->users && j->is->is_deprived;
 }
 
 /* Whether a runbook that may restart the region's application is running. That is either
  * `before_switch` for the move's destination, or an `after` runbook while the users' region hasn't
- * yet answered its new users. */
+ * yet been seen up since the users arrived there. */
 static bool is_restarted(const struct judging *j, uint32_t r) {
     bool is_on_trial = r == j->is->users && j->is->last->trial_ms != 0;
     return (is_destination(j, r) && j->move->is_runbook_active) ||
@@ -79,33 +80,35 @@ static bool may_be_stopped(const struct judging *j, uint32_t r) {
     if (is_deprived(j, r) && is_leaving(j) && is_cutting_over && !is_voted_down(j, r)) {
         return true;
     }
-    /* A runbook excuses only an outage that begins while the region is settled (up for at least
-     * `confirm`). A destination that was already down when the runbook began gets no excuse. */
+    /* An outage is blamed on a runbook only if it begins while the region is settled (up for at
+     * least `confirm`). If a destination was already down when the runbook began, the outage counts
+     * against that destination. */
     if (standing_is_settled(is->regions[r].standing)) {
         return is_restarted(j, r) || (is_deprived(j, r) && excused_ms != 0);
     }
     /* During an undo, the runbook may have to start an application that the earlier move's runbook
-     * has stopped. So an excuse that hasn't expired lasts for as long as the undo's runbook
-     * runs. */
+     * has stopped. So if the region's outage is still blamed on Noctua's own steps, it stays so for
+     * as long as the undo's runbook runs. */
     return is_deprived(j, r) && is_restarted(j, r) && excused_ms > is->now_ms;
 }
 
 /* Returns the time until which an outage of the region is blamed on Noctua's own steps, and so
  * doesn't count against the region. Returns RULING_UNDATED if that time has no limit yet, and 0 if
- * the region has no excuse. */
+ * those steps aren't to blame. */
 static uint64_t find_excuse_ms(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     /* Noctua's steps can't silence a region's nodes or kill the members of its replica set, so
-     * these failures are never excused. */
+     * these failures always count against the region. */
     if (is->regions[r].is_silent || (r == is->users && is->cannot_return)) {
         return 0;
     }
     if (may_be_stopped(j, r)) {
         return RULING_UNDATED;
     }
-    /* An earlier excuse now gets a deadline: a long wait if the runbook still runs or the region
-     * still lacks a part, and otherwise `confirm`. There is no deadline while the move that has
-     * taken the region's parts still leads away from it. */
+    /* Limit how much longer an outage is blamed on Noctua's earlier steps: LONG_WAIT times
+     * `confirm` if the runbook still runs or the region still lacks its lease or database, and
+     * otherwise `confirm`. There is no limit while the move that has taken the lease or database
+     * still leads away from the region. */
     uint64_t until_ms = is->last->regions[r].excused_ms;
     if (!is_deprived(j, r) || !is_leaving(j)) {
         bool is_disturbed = is_restarted(j, r) || is_deprived(j, r);
@@ -116,7 +119,7 @@ static uint64_t find_excuse_ms(const struct judging *j, uint32_t r) {
 
 /* Whether the region has been up for `confirm`, not counting outages that Noctua has caused. If
  * current votes are missing, the move's destination and the users' region are judged by their last
- * standing. Any other region must also be voted alive now. */
+ * known health. Any other region must also be voted alive now. */
 static bool is_steady(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &j->is->regions[r];
     return ruling_excuses(j->ruling, r) ||
@@ -142,31 +145,33 @@ static bool find_lost(const struct judging *j) {
 
 /* --- notes that the rule carries from one ruling to the next --- */
 
-/* Updates the notes about the copies that a move has asked for in the region: when they are overdue
- * (`due_ms`), and whether the region has answered or has been dead since the request. */
+/* Updates the notes about the copies (pods, tasks or instances) that a move has asked for in the
+ * region: when they are overdue (`due_ms`), and whether the region has answered or has been dead
+ * since the request. */
 static void note_copies(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     const struct region_facts *region = &is->regions[r];
     struct region_notes *notes = &j->ruling->regions[r];
     /* If the region or its platform was dead, the request to scale up may never have arrived. So
-     * the deadline for the copies is cleared when the region is back, and a later move may try
+     * the deadline for scaling up is cleared when the region is back, and a later move may try
      * again. */
     bool is_dead =
         region->is_silent || region->is_platform_down || (!region->is_cold && is_voted_down(j, r));
     bool is_back = notes->was_dead && !is_dead;
     if (is_leaving(j) && is_destination(j, r) && is->ready_within_ms != 0) {
         bool is_new_move = is->last->epoch != j->move->epoch;
-        /* A new move starts a new deadline only if it was ordered, or if the region answered after
-         * the last request. So repeated automatic moves can't keep extending the deadline. */
+        /* A new move starts a new deadline for scaling up only if a person or a schedule ordered
+         * the move, or if the region answered after the last request to scale up. So repeated
+         * automatic moves can't keep extending the deadline. */
         if (notes->due_ms == 0 ||
             (is_new_move && (j->move->mover != MOVER_NOCTUA || notes->has_answered))) {
             notes->due_ms = is->now_ms + is->ready_within_ms;
             notes->has_answered = false;
         }
         notes->due_ms = at_most(j, notes->due_ms, is->ready_within_ms);
-        /* If the step `capacity` has already ended with too few copies, make the copies overdue
-         * now. Users whose region is lost shouldn't wait for copies that the platform has
-         * refused. */
+        /* If the step `capacity` has already ended with too few copies (pods, tasks or instances),
+         * let their deadline expire now. Users whose region is lost shouldn't wait for copies that
+         * the platform has refused. */
         if (j->is_lost && j->move->gets_too_few && notes->due_ms > is->now_ms) {
             notes->due_ms = is->now_ms;
         }
@@ -204,12 +209,12 @@ static uint64_t find_certain_ms(const struct judging *j) {
     return at_most(j, certain_ms, CHANCE_MS);
 }
 
-/* --- 7. Two bounds prevent loops (state_apply has the bounds themselves) --- */
+/* --- 7. Two limits keep moves from repeating endlessly (state_apply enforces them) --- */
 
 /* Returns the new value of `trial_ms`, which is nonzero from the users' arrival in a region until
- * that region has answered them. A move out of such a region is exempt from `cooldown` and
- * `max_moves`. Votes from just after the arrival may be based on earlier probes, so the region has
- * answered only if it is voted alive `notice_ms` or more after the arrival. */
+ * that region has answered (has been seen up). A move out of such a region is exempt from
+ * `cooldown` and `max_moves`. Votes from just after the arrival may be based on earlier probes, so
+ * the region has answered only if it is voted alive `notice_ms` or more after the arrival. */
 static uint64_t find_trial_ms(const struct judging *j) {
     const struct situation *is = j->is;
     bool have_moved = is->last->epoch != 0 && is->last->users != is->users;
@@ -223,10 +228,10 @@ static uint64_t find_trial_ms(const struct judging *j) {
     return is->now_ms >= until_ms && is->regions[is->users].is_voted_alive ? 0 : until_ms;
 }
 
-/* After two fruitless cut-overs, another may begin only if the users' region stays dead for four
- * times `confirm`. This function sets `retry_ms` to the end of that wait. The region was already
- * down for `confirm` when it became lost, so three times `confirm` remain. That remainder is
- * doubled if the region has once recovered after such a wait had run out. */
+/* After two cut-overs that moved no users, another may begin only if the users' region stays dead
+ * for four times `confirm`. This function sets `retry_ms` to the end of that wait. The region was
+ * already down for `confirm` when it became lost, so three times `confirm` remain. That remainder
+ * is doubled if the region has once recovered after such a wait had run out. */
 static void note_backoff(const struct judging *j) {
     const struct situation *is = j->is;
     const struct ruling *last = is->last;
@@ -242,9 +247,10 @@ static void note_backoff(const struct judging *j) {
     j->ruling->retry_ms = j->is_lost ? retry_ms : 0;
 }
 
-/* After two fruitless cut-overs, a region that was down must be up for `confirm` plus `notice_ms`
- * before it becomes a new destination. Otherwise a region that keeps dying just after `confirm`
- * would be tried again and again. This function sets `doubted_ms` to the end of that wait. */
+/* After two cut-overs that moved no users, a region that was down must be up for `confirm` plus
+ * `notice_ms` before it becomes a new destination. Otherwise a region that keeps dying just after
+ * `confirm` would be tried again and again. This function sets `doubted_ms` to the end of that
+ * wait. */
 static void note_doubt(const struct judging *j, uint32_t r) {
     struct region_notes *notes = &j->ruling->regions[r];
     uint64_t until_ms = j->is->was_fruitless && j->is->regions[r].standing == STANDING_RETURNED
@@ -253,15 +259,16 @@ static void note_doubt(const struct judging *j, uint32_t r) {
     notes->doubted_ms = until_ms > j->is->now_ms ? until_ms : 0;
 }
 
-/* --- 2. Candidates are ranked --- */
+/* --- 2. The possible destinations are ranked --- */
 
 static bool has_copies(const struct judging *j, uint32_t r) {
     return j->is->regions[r].has_copies || (is_destination(j, r) && j->move->has_all_copies);
 }
 
-/* Whether the time for the region's copies to start (`ready_within`) has run out. Returns false
- * while the step `capacity` of a person's or a schedule's move still waits for those copies,
- * because that step has its own timeout, which stops a switchover. */
+/* Whether the time for the region's copies (pods, tasks or instances) to start has run out; that
+ * time is `ready_within`. Returns false while the step `capacity` of a person's or a schedule's
+ * move still waits for those copies, because that step has its own timeout, which stops a
+ * switchover. */
 static bool is_overdue(const struct judging *j, uint32_t r) {
     uint64_t due_ms = j->ruling->regions[r].due_ms;
     bool stops_itself =
@@ -278,7 +285,8 @@ static bool has_failed(const struct judging *j, uint32_t r) {
     return j->ruling->regions[r].failed_ms != 0 || (is_destination(j, r) && j->move->has_failed);
 }
 
-/* Whether the region is a cold standby that still has time to start, or wasn't asked to yet. */
+/* Whether the region is a cold standby (scaled to zero) that still has time to start, or hasn't yet
+ * been asked to start. */
 static bool is_starting(const struct judging *j, uint32_t r) {
     return j->is->regions[r].is_cold && !is_overdue(j, r);
 }
@@ -290,16 +298,17 @@ static bool is_starting(const struct judging *j, uint32_t r) {
  * If the users' present region has never answered them either (`trial_ms`), they must not be sent
  * on from one untested region to the next.
  *
- * If the open move's destination has answered and is down now, it has died. That doesn't follow for
- * a standby that answered an earlier move, because it may have been scaled down since. */
+ * If the open move's destination has answered and is down now, it has died. A standby that answered
+ * only during an earlier move doesn't count as having died, because it may have been scaled down
+ * since. */
 static bool is_last_resort(const struct judging *j, uint32_t r) {
     bool has_died = j->ruling->regions[r].has_answered && is_destination(j, r);
     return j->is_lost && j->is->regions[r].is_cold && is_overdue(j, r) && is_voted_down(j, r) &&
            !has_died && j->ruling->trial_ms == 0;
 }
 
-/* Returns the candidate's rank; a lower number is better. Each flaw in the list is one bit of the
- * rank, so a flaw outweighs all the flaws that are listed after it. */
+/* Returns the rank of region `r` as a destination; a lower number is better. Each flaw in the list
+ * is one bit of the rank, so a flaw outweighs all the flaws that are listed after it. */
 static uint32_t rank_of(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &j->is->regions[r];
     const bool flaws[] = {
@@ -343,8 +352,9 @@ static bool is_clearly_better(const struct situation *is, uint32_t r) {
            is->regions[is->users].errors_percent;
 }
 
-/* Whether failed probes rule the region out. A region must be clearly better than the users' region
- * if it is sick itself, or if it would be a new destination for the users of a sick region. */
+/* Whether region `r` fails too many probes to be the destination. Its error rate must be clearly
+ * below that of the region that users reach now in two cases: `r` is sick (it fails many probes),
+ * or the users' region is sick and `r` isn't already the move's destination. */
 static bool has_too_many_errors(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     bool must_compare = is->regions[r].standing == STANDING_SICK ||
@@ -371,8 +381,8 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
         {REASON_FRUITLESS, is_new_try && j->move->mover != MOVER_NONE && is->is_bounded},
         {REASON_NO_DNS, !region->can_get_users && is_new_try && is->was_fruitless},
         /* The remaining rows apply while the users' region still answers: don't disturb its users
-         * for a region that can't serve them better. A failed step also keeps a region from
-         * replacing an undo. */
+         * for a region that can't serve them better. REASON_FAILED also applies during an undo, so
+         * that the undo isn't replaced by a move to a region where a step has failed. */
         {REASON_NO_DNS, !j->is_lost && !region->can_get_users && is->has_parts},
         {REASON_FEW_COPIES, !j->is_lost && lacks_copies(j, r)},
         {REASON_ERRORS, !j->is_lost && has_too_many_errors(j, r)},
@@ -435,8 +445,9 @@ static void allow_from_answering(const struct judging *j) {
     bool needs_dns = j->is->has_parts && (j->ruling->waived & REASON_BIT(REASON_NO_DNS)) == 0;
     bool is_unread = j->is->is_set_unread || (needs_dns && j->is->is_dns_unread) ||
                      !j->is->regions[to].is_voted_alive;
-    /* A cold standby that has just started has had too few probes for its standing to show errors.
-     * So an automatic move away from errors waits until the standby's probes are clearly better. */
+    /* A cold standby that has just been scaled up from zero has had too few probes to be rated as
+     * unhealthy. So if the users' region has been failing many probes, an automatic move waits
+     * until the standby's error rate is clearly below that of the users' region. */
     bool may_be_sick = j->move->mover == MOVER_NOCTUA && is_starting(j, to) && j->is->had_errors &&
                        !is_clearly_better(j->is, to);
     if (!is_steady(j, to) && (j->ruling->waived & REASON_BIT(why_unsteady(j, to))) == 0) {
@@ -454,10 +465,11 @@ static void allow_from_answering(const struct judging *j) {
     }
 }
 
-/* Decides how far the move may go when the users' region is lost. If the service has a database to
- * promote, the cut-over begins at once, without waiting for the destination. If the service has
- * only a lease, the users' region keeps it until the destination is ready for the switch, in case
- * that region recovers. A region that may only look dead by chance likewise keeps all its parts. */
+/* Decides how far the move may go when the users' region is lost (see find_lost). If the service
+ * has a database to promote, the cut-over begins at once, without waiting for the destination. If
+ * the service has only a lease, the users' region keeps the lease until the destination is ready
+ * for the switch, in case that region recovers. A region that may only look dead by chance likewise
+ * keeps its lease and its database. */
 static void allow_from_lost(const struct judging *j) {
     uint32_t to = j->move->to;
     bool may_be_alive =
@@ -478,9 +490,10 @@ static void allow_from_lost(const struct judging *j) {
 /* --- people's moves --- */
 
 /* Decides how far a move may go that Noctua never replaces, such as a person's failover. The person
- * may know of a danger that no check sees, so the move waits only for its copies, and for a
- * destination that is down. Even then the steps before `switch` may run if the users' region is
- * dead or a cold standby is still starting, because those steps may bring the destination up. */
+ * may know of a danger that no check sees, so the move waits only for the destination to scale up,
+ * and for a destination that is down. Even then the steps before `switch` may run if the users'
+ * region is dead or a cold standby is still starting, because those steps may bring the destination
+ * up. */
 static void allow_persons_move(const struct judging *j) {
     uint32_t to = j->move->to;
     bool is_cold = j->is->regions[to].is_cold;
@@ -517,7 +530,7 @@ static uint32_t find_waived(const struct judging *j) {
     return waived | (move->was_warned_of_dns ? REASON_BIT(REASON_NO_DNS) : 0);
 }
 
-/* --- 1. Leaving needs a reason --- */
+/* --- 1. Leaving the users' region needs a reason --- */
 
 /* Whether a person has paused an automatic failover that has taken only the lease from the users'
  * region. That person doubts the failure, so the failover is given up. Otherwise no region would
@@ -528,7 +541,8 @@ static bool is_paused_without_lease(const struct judging *j) {
 }
 
 /* Whether there is still a reason to leave the users' region. An ordered switchover is a reason in
- * itself. A failure stays a reason until that region is well, and no cut-over has touched it. */
+ * itself. A failure stays a reason unless that region is healthy again, still has its lease and
+ * database, and the cut-over hasn't begun. */
 static bool has_reason(const struct judging *j) {
     const struct situation *is = j->is;
     if (j->move->has_lapsed || is_paused_without_lease(j)) {
@@ -544,10 +558,10 @@ static bool has_reason(const struct judging *j) {
            !is_whole;
 }
 
-/* --- 5. A different answer replaces the open move --- */
+/* --- 5. The open move is replaced if the rule chooses another region --- */
 
-/* Returns how long the rule's answer must differ from the open move's destination before the move
- * is replaced. The wait keeps a brief disturbance from turning a move around. */
+/* Returns how long the region that the rule chooses must differ from the open move's destination
+ * before the move is replaced. The wait keeps a brief disturbance from turning a move around. */
 static uint64_t find_patience_ms(const struct judging *j) {
     const struct situation *is = j->is;
     if (j->move->asks && !is_voted_down(j, is->users)) {
@@ -562,9 +576,9 @@ static uint64_t find_patience_ms(const struct judging *j) {
     if (is_certain || lacks_only_lease) {
         return 0;
     }
-    /* 7. After two fruitless cut-overs, wait longer before an undo to a lost region. Otherwise the
-     * lease and the database would go back and forth between a dead region and a destination that
-     * keeps failing. */
+    /* 7. After two cut-overs that moved no users, wait longer before an undo to a lost region.
+     * Otherwise the lease and the database would go back and forth between a dead region and a
+     * destination that keeps failing. */
     if (is->was_fruitless && j->is_lost && is->is_deprived && j->ruling->to == is->users) {
         return 2 * LONG_WAIT * is->confirm_ms;
     }
@@ -586,8 +600,9 @@ static enum reason why_replaced(const struct judging *j, enum reason lack) {
     return lack != REASON_NONE ? lack : REASON_OUTRANKED;
 }
 
-/* Called when the rule's answer differs from the open move's destination. Records since when it has
- * differed, when the leader is to replace the move with a TURN entry, and whether that is due. */
+/* Called when the rule chooses another region than the open move's destination. Records since when
+ * the two have differed, when the leader is to replace the move with a TURN entry, and whether that
+ * is due. */
 static void plan_turn(const struct judging *j) {
     const struct situation *is = j->is;
     struct ruling *ruling = j->ruling;
@@ -603,7 +618,7 @@ static void plan_turn(const struct judging *j) {
         ruling->turn_ms = ruling->differs_ms + j->move->may_arrive_ms;
     }
     /* 4. The lease and the database can't be brought back to a region that is down and whose nodes
-     * are silent too. So postpone the undo, unless it is due to a person's pause. */
+     * are silent too. So postpone the undo, unless a person's pause has caused the undo. */
     if (ruling->to == is->users && is->is_deprived && is->regions[is->users].is_silent &&
         is_voted_down(j, is->users) && ruling->reason != REASON_PAUSED) {
         ruling->turn_ms = RULING_UNDATED;

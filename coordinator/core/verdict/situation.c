@@ -40,8 +40,8 @@ struct reading {
 };
 
 /* Whether the rule must judge the service's last move. The move must have been opened under the
- * rule (feature level 5). It must be open and not being cancelled, or else have lapsed in a way
- * that TURN may still undo. */
+ * rule (feature level 5). It must be open and not being cancelled, or else have lapsed (been
+ * dropped before it sent anything) in a way that a TURN entry may still undo. */
 static bool is_judged(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool goes_on = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
@@ -71,9 +71,9 @@ bool rule_needs_dns(const struct state *state, uint32_t service) {
 /* --- regions --- */
 
 /* Returns the reason why the replica set has no member to promote in the region, or REASON_NONE.
- * The gate `replication_lag` can also fail without a lag above the limit, if the measurement is too
- * old. That is ignored for the open move's destination, because its lag was measured recently
- * enough when the move was decided. */
+ * The gate `replication_lag` fails if the lag is above the limit, but also if the last measurement
+ * is too old. An old measurement doesn't rule out the open move's destination, because that region
+ * passed the gate when the move was decided. */
 static enum reason find_set_lack(const struct reading *r, uint32_t region, bool is_destination) {
     struct gate_reading gates[GATE_COUNT];
     const struct gate_reading *lag = &gates[GATE_REPLICATION_LAG];
@@ -92,8 +92,9 @@ static enum reason find_failing_gate(const struct reading *r, uint32_t region,
     if (under_maintenance(r->state, r->service, region)) {
         return REASON_MAINTENANCE;
     }
-    /* An open move already counts towards its destination's `max_active`, so it needs no further
-     * room there. The exception is a switchover that is still waiting for its copies. */
+    /* `max_active` limits how many services may be active in a region. A service with an open move
+     * already counts towards its destination's limit, so the limit isn't tested again. The
+     * exception is a switchover that is still waiting for the destination to scale up. */
     bool has_place = is_destination && !execution_is_preparing(&r->s->execution);
     if (!destination_has_values(r->state, r->service, region) ||
         !(has_place || destination_has_room(r->state, r->service, region)) ||
@@ -130,7 +131,8 @@ static bool latch_leads_to(const struct reading *r, uint32_t region) {
            (region == r->spec->home || region == r->spec->latch.region);
 }
 
-/* Route 53 sends users home when it can't read the latch, as when the latch's region has died. */
+/* Whether users go to the region without any DNS change. Route 53 sends them to the service's home
+ * region when it can't read the latch's S3 object, as when the latch's region has died. */
 static bool users_fall_back_to(const struct reading *r, uint32_t region) {
     return r->s->armed && region == r->spec->home &&
            !standing_is_alive(standing_of(r->state, r->service, r->spec->latch.region));
@@ -150,8 +152,9 @@ static struct region_facts read_region(const struct reading *r, const struct sit
     enum opinion_value verdict = votes_verdict(&votes);
     bool is_destination = is->move.mover != MOVER_NONE && is->move.to == region;
     bool is_alive = verdict == OPINION_UP || verdict == OPINION_DEGRADED;
-    /* The step `switch` makes a cold standby the active region. Keep treating the destination as a
-     * cold standby until the users have arrived there, because it may still be starting. */
+    /* The step `switch` makes a cold standby (a region scaled to zero) the active region. Keep
+     * treating the destination as a cold standby until the users have arrived there, because it may
+     * still be starting. */
     bool is_cold = is_destination && region != is->users
                        ? capacity_rests_cold(r->state, r->service, region)
                        : destination_passes_as_cold(r->state, r->service, region);
@@ -168,16 +171,17 @@ static struct region_facts read_region(const struct reading *r, const struct sit
         .has_copies = r->spec->capacity_count == 0 || (readings->ready_regions >> region & 1) != 0,
         .is_platform_down = (readings->unread_regions >> region & 1) != 0,
         .was_lowered = execution->kind == EXECUTION_STANDBY && execution->to == region,
-        /* The probes of a cold standby fail until it has started, so those failures aren't
-         * errors. */
+        /* The probes of a cold standby fail until it has started, so those failures don't count
+         * towards its error rate. */
         .errors_percent = is_cold && !is_alive ? 0 : find_errors_percent(r, region),
     };
 }
 
 /* --- the move --- */
 
-/* Fills in the facts that follow from the move's steps: whether its copies are ready, whether
- * `before_switch` has ended, and whether a step of the cut-over has failed. */
+/* Fills in the facts that follow from the move's steps: whether the destination's copies (pods,
+ * tasks or instances) are ready, whether `before_switch` has ended, and whether a step of the
+ * cut-over has failed. */
 static void read_steps(const struct execution *execution, uint64_t now_ms,
                        struct move_facts *move) {
     move->has_all_copies = move->has_waited = true;
@@ -240,7 +244,7 @@ static void read_dns_steps(struct reading *r, struct situation *is) {
 }
 
 /* Whether the nodes stop running a critical check in the region once it is no longer active
- * (`standby: skip`). That isn't so for a cold standby, which they keep probing while a move is
+ * (`standby: skip`). That isn't so for a cold standby, which the nodes keep probing while a move is
  * leaving it. */
 static bool skips_some_check(const struct reading *r, uint32_t region) {
     bool skips = false;
@@ -301,8 +305,8 @@ static void read_move(const struct reading *r, struct situation *is) {
 
 /* Returns the rule's current time, which is that of a majority of the nodes' clocks. While no
  * majority agrees, as just after an election, returns the time of the last ruling, so that no
- * deadline passes. Committed time is no substitute, because it jumps when a node with a wrong clock
- * comes or goes. The result is never 0, which means "unused" in a ruling. */
+ * deadline passes. The time in the committed state is no substitute, because it jumps when a node
+ * with a wrong clock comes or goes. The result is never 0, which means "unused" in a ruling. */
 static uint64_t read_time_ms(const struct reading *r) {
     struct clocks clocks;
     clocks_read(r->state, r->input, &clocks);

@@ -24,7 +24,8 @@ bool checksum_strip(const char *bytes, size_t *size_bytes);
  * must not be empty. It may be followed by white space, which the checksum covers too. */
 bool checksum_append_json(struct buffer *out, const char *object, size_t size_bytes);
 
-/* Returns false if a file from checksum_append_json is damaged. */
+/* Verifies the checksum that checksum_append_json has put into a file. Returns false if the file is
+ * damaged, and true if it is intact or has no checksum. */
 bool checksum_json_holds(const char *bytes, size_t size_bytes);
 
 #endif

@@ -6,8 +6,8 @@
 
 #include "core/state.h"
 
-/* Whether a recovery has ended the service's adoption, and the service hasn't been adopted
- * since. */
+/* Whether Noctua lost control of the service when the group was recovered, and hasn't adopted the
+ * service (taken control of it) again since. */
 static inline bool service_awaits_adoption(const struct service *service) {
     return service->before.active[0] != '\0';
 }

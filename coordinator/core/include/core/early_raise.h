@@ -1,5 +1,6 @@
 /* The early raise. With `prepare: suspected`, Noctua scales up the likely destination of a failover
- * as soon as the active region is suspected, so that the copies start during `confirm`.
+ * as soon as the active region is suspected, so that its copies (pods, tasks or instances) start
+ * during `confirm`.
  *
  * An early raise is not an execution. The log entry RAISE only allows the leader to send requests
  * (executor/early_raise.h). The entry uses no epoch, and no gate depends on it, so it can't hold up
@@ -10,10 +11,12 @@
 
 #include "core/policy.h"
 
-/* Returns the reason why the region may not be raised early now, or CORE_OK. */
+/* Returns the reason why the region may not be raised early (scaled up before a failover is
+ * decided) now, or CORE_OK. */
 enum core_error early_raise_refusal(const struct state *state, uint32_t service, uint32_t region);
 
-/* Returns the region for which the leader should propose a RAISE entry now, or NONE_INDEX. */
+/* Returns the region for which the leader should propose a RAISE entry now, which allows scaling
+ * that region up before a failover is decided. Returns NONE_INDEX if there is none. */
 uint32_t early_raise_choose(const struct state *state, const struct policy_input *input,
                             uint32_t service);
 
@@ -22,12 +25,12 @@ uint32_t early_raise_choose(const struct state *state, const struct policy_input
  * early_raise_refusal still allows it. */
 uint32_t early_raise_regions(const struct state *state, uint32_t service);
 
-/* Returns the cold standbys among early_raise_regions that the nodes must probe, so that their
- * checks already pass when the failover is decided. */
+/* Returns the cold standbys (regions normally scaled to zero) among early_raise_regions that the
+ * nodes must probe, so that their checks already pass when the failover is decided. */
 uint32_t early_raise_probed_regions(const struct state *state, uint32_t service);
 
 /* Whether the region is one of early_raise_probed_regions. Its failed probes then only show that
- * its copies haven't started yet. */
+ * its copies (pods, tasks or instances) haven't started yet. */
 static inline bool early_raise_is_starting(const struct state *state, uint32_t service,
                                            uint32_t region) {
     return region < REGION_MAX && (early_raise_probed_regions(state, service) >> region & 1) != 0;

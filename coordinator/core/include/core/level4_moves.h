@@ -11,7 +11,8 @@
 
 struct apply;
 
-/* Returns why a step of this kind must wait, given the standings of the move's two regions. */
+/* Returns why a step of this kind must wait, given the standings (recent health) of the move's
+ * origin and destination. */
 enum move_hold level4_hold_of(const struct state *state, uint32_t service, enum step_kind kind);
 
 /* What Noctua does with an open move whose destination is unable to take over. */
@@ -28,7 +29,7 @@ bool level4_may_be_given_up(const struct service *service);
 /* Whether an undo or a redirection is due, and `region` could be its destination. */
 bool level4_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
 /* Lists the regions for which level4_may_turn_to is true, and returns their number. Regions that
- * are voted alive and have the standing "well" come first. */
+ * are voted alive and have the standing (recent health) "well" come first. */
 uint32_t level4_list_turns(const struct state *state, uint32_t service,
                            uint32_t regions[REGION_MAX]);
 /* Returns the first region from level4_list_turns that passes all gates except perhaps `mode`. If
@@ -43,10 +44,11 @@ enum gate level4_choose_turn(const struct state *state, const struct policy_inpu
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]);
 
-/* Called at each TICK entry. Ends the move if the way out is WAY_END, and drops an approval if the
- * destination is alive again. */
+/* Called at each TICK entry. Ends the move if level4_way_out_of returns WAY_END. If the destination
+ * is alive again, drops a person's approval to undo or redirect the move. */
 void level4_end_if_due(struct apply *a, uint32_t service);
-/* Applies a TURN entry that has passed its checks. */
+/* Applies a TURN entry, which undoes or redirects the open move. The caller has checked the
+ * entry. */
 void level4_turn(struct apply *a);
 
 /* Whether a new failover out of the active region may replace the open move. */
@@ -55,7 +57,7 @@ bool level4_gives_way(const struct service *service, bool automatic);
 /* Returns the reason why the step `capacity` must not end as done, for example that the active
  * region has become suspected during a switchover. Returns NULL if there is none. */
 const char *level4_capacity_objection(const struct state *state, uint32_t service);
-/* Whether the region that the open move is leaving still gets its lease. */
+/* Whether the region that the open move is leaving still gets its lease (its right to write). */
 bool level4_keeps_lease(const struct execution *execution);
 
 /* These functions count an automatic move for `max_moves`, and start the `cooldown`. The first is

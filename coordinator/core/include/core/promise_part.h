@@ -12,10 +12,10 @@ enum promise_part {
     PART_LEASE,     /* the old region's lease runs out */
     PART_PROMOTION, /* the replica set gets its new primary, which takes a test write */
     PART_RUNBOOK,   /* the runbook `before_switch` */
-    PART_COPIES,    /* enough copies start in the new region */
+    PART_COPIES,    /* enough pods, tasks or instances start in the new region */
     PART_SWITCH,    /* the active region changes, and the changes of the records are sent */
     PART_SERVER,    /* an own zone's primary name server died with the region, and must return */
-    PART_DNS,       /* those changes reach all name servers */
+    PART_DNS,       /* the changed records reach all name servers */
     PART_TTL,       /* resolvers forget the old answer */
     PART_BALANCERS, /* without DNS records, load balancers notice the switch on the HTTP port */
     PART_COUNT

@@ -22,7 +22,7 @@ enum url_outcome {
     URL_EXPIRED,
     URL_OTHER_NAME,
     URL_NO_ANSWER,
-    URL_REDIRECTED, /* to another host, or too often */
+    URL_REDIRECTED, /* redirected to another host, or too often */
     URL_STATUS,
     URL_BODY,
     URL_CONNECTED, /* only the connection and the certificate were tested, and they are good */
@@ -35,8 +35,9 @@ enum url_family { URL_IPV4, URL_IPV6, URL_FAMILY_COUNT };
 /* The result of requesting the URL over one family of addresses. */
 struct url_finding {
     enum url_outcome outcome;
-    uint16_t status; /* of the last HTTP answer, or 0 if there was none */
-    /* If the record lists addresses, the position of the address that this finding is about. */
+    uint16_t status; /* the status code of the last HTTP answer, or 0 if there was none */
+    /* If the URL's DNS record lists addresses, the position of the address that this finding is
+     * about. */
     uint16_t address;
 };
 
@@ -86,8 +87,8 @@ struct served_facts {
     uint64_t epoch;
     uint32_t active;
     uint64_t asked_ms; /* when the request began, by CLOCK_BOOTTIME; 0 if there was none */
-    /* For people, such as "example.com answers 200 in us-west-2". It never has the URL's path,
-     * which may hold a token. */
+    /* The result as text for people, such as "example.com answers 200 in us-west-2". The text never
+     * has the URL's path, which may hold a token. */
     char words[REASON_SIZE];
 };
 
@@ -96,8 +97,9 @@ struct served_facts {
 enum url_history { URL_WORKED_NOWHERE, URL_WORKED_ELSEWHERE, URL_WORKED_THERE };
 
 /* Concludes from the finding of one node whether users are served. A failure may be the node's own:
- * a firewall may drop its packets or refuse its requests, and its list of authorities may differ
- * from a browser's. So most failures count only if the node's requests have worked before. */
+ * a firewall may drop its packets or refuse its requests, and its list of certificate authorities
+ * may differ from a browser's. So most failures count only if the node's requests have worked
+ * before. */
 enum served_result url_judge_finding(const struct url_finding *finding, enum url_history before);
 
 #endif

@@ -5,9 +5,10 @@
 
 #include "core/command.h"
 
-/* Returns an incarnation number above `last`. As in a bootstrap, the number is based on the wall
- * clock, so it also exceeds later incarnations that the copy doesn't know of. A random addition
- * keeps two recoveries from the same copy from choosing the same number. */
+/* Returns the incarnation number for a recovered group, which is above `last`. That number tells
+ * the group's fences from those of its predecessors. As in a bootstrap, the number is based on the
+ * wall clock, so it also exceeds later incarnations that the recovered state doesn't know of. A
+ * random addition keeps two recoveries of the same state from choosing the same number. */
 uint64_t recovery_choose_incarnation(uint64_t last, uint64_t wall_ms, uint64_t random);
 
 /* Applies the entry RECOVER to the state. If the state is below feature level 4, first raises it to

@@ -18,8 +18,9 @@
 struct region_facts {
     /* The reason for the first gate that rules the region out as a destination, or REASON_NONE. */
     enum reason gate;
-    /* The region's recent health by the votes alone, without the exceptions for a cold standby. For
-     * a cold standby, it is current only while the nodes probe that region. */
+    /* The region's recent health by the votes alone, without the exceptions for a cold standby (a
+     * region scaled to zero). For a cold standby, the value is current only while the nodes probe
+     * that region. */
     enum standing standing;
     bool is_voted_alive;
     bool is_silent; /* the region has nodes, and none of them reports */
@@ -27,8 +28,8 @@ struct region_facts {
     bool shares_risk; /* it is in the same `risk_group` as the users' region */
     /* Whether DNS or the latch can send users to this region now. */
     bool can_get_users;
-    bool has_copies;       /* all copies are ready, or the service has no `capacity` */
-    bool is_platform_down; /* the platform that runs the copies doesn't answer */
+    bool has_copies;       /* all pods, tasks or instances are ready, or there is no `capacity` */
+    bool is_platform_down; /* the region's platform, such as Kubernetes, doesn't answer */
     bool was_lowered;      /* the service's last operation scales this region down to standby */
     uint32_t errors_percent;
 };
@@ -63,9 +64,11 @@ struct move_facts {
      * step has ordered the move. */
     bool was_previewed;
     bool was_warned_of_dns;
-    bool has_cut_over;      /* a step of the cut-over has started */
-    bool has_promoted;      /* a primary or a store may be writable outside the users' region */
-    bool has_all_copies;    /* the move's own steps have found all copies ready, or were released */
+    bool has_cut_over; /* a step of the cut-over has started */
+    bool has_promoted; /* a database may be writable outside the users' region */
+    /* The move's steps have found all copies (pods, tasks or instances) ready, or a person has
+     * released those steps. */
+    bool has_all_copies;
     bool has_waited;        /* the step `capacity` has ended, or there is none */
     bool gets_too_few;      /* the step `capacity` has ended with fewer than `enough` copies */
     bool awaits_runbook;    /* the step `before_switch` hasn't ended */
@@ -83,12 +86,13 @@ struct situation {
     /* How long the checks need to show that a region has died, plus the time that users need to
      * follow the latch if the move has written it. */
     uint64_t notice_ms;
-    bool has_parts; /* a cut-over takes a lease, a primary or a store from the users' region */
-    bool promotes;  /* the service has a primary or a store to promote */
+    bool has_parts; /* a cut-over takes a lease or a writable database from the users' region */
+    bool promotes;  /* the service has a database to promote, in MongoDB or by `before_switch` */
 
-    /* The users' region. The fields up to `runs_after_move` are about this region. */
+    /* The users' region, to which Noctua last sent the users. The fields up to `runs_after_move`
+     * are about this region. */
     uint32_t users;
-    bool is_deprived;       /* the lease, the primary or a store has left the users' region */
+    bool is_deprived;       /* the users' region has lost its lease or writable database */
     uint64_t suspect_index; /* log index that opened the current confirm window, or 0 */
     bool is_suspected_of_errors;
     /* The users' region has lately failed a high share of its probes, not counting one outage. */
@@ -96,7 +100,7 @@ struct situation {
     /* The move was decided because the users' region is dead, and no ruling has judged it yet. */
     bool is_confirmed_dead;
     bool cannot_return;   /* the primary has left the users' region, and can't return */
-    bool has_lost_checks; /* `switch` has ended that region's checks with `standby: skip` */
+    bool has_lost_checks; /* `switch` has ended the region's checks with `standby: skip` */
     bool runs_after_move; /* a runbook with the key `after` is running */
     /* The leader lacks a current reading of the replica set, or of the zones' APIs. */
     bool is_set_unread, is_dns_unread;
@@ -116,12 +120,13 @@ struct situation {
 };
 
 /* Whether the leader must run the rule for the service: there is a move to judge, a confirm window
- * is open, or the last ruling has notes that must be kept up to date. */
+ * is open, or the last ruling (the rule's committed answer) has notes, such as deadlines, that must
+ * be kept up to date. */
 bool rule_is_needed(const struct state *state, uint32_t service);
 /* Whether the rule needs a current reading of the service's zones, to know if DNS could send users
  * to another region. */
 bool rule_needs_dns(const struct state *state, uint32_t service);
-/* Gathers the facts about the service. The result points into `state`, for the last ruling. */
+/* Gathers the facts about the service. `ret->last` points to the last ruling in `state`. */
 void situation_read(const struct state *state, const struct policy_input *input, uint32_t service,
                     struct situation *ret);
 

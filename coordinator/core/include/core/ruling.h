@@ -18,7 +18,7 @@
 enum allowance {
     ALLOW_PREPARING, /* only steps that users don't notice, such as scaling up */
     ALLOW_CUT_OVER,  /* also the steps that take the lease, promote, or run `before_switch` */
-    ALLOW_ALL,       /* also `switch` and the records */
+    ALLOW_ALL,       /* also `switch` and the changes of DNS records */
     ALLOWANCE_COUNT
 };
 
@@ -42,14 +42,15 @@ struct region_notes {
     /* While a confirm window is open: why the failover at its end couldn't go to this region (enum
      * reason). */
     uint32_t lack;
-    /* The deadline for the copies that a move has asked for in the region. While this time is set,
-     * the nodes probe the region even if it is a cold standby. */
+    /* The time by which the copies (pods, tasks or instances) that a move has asked for in the
+     * region must be ready. While this time is set, the nodes probe the region even if it is a cold
+     * standby. */
     uint64_t due_ms;
     bool has_answered;  /* the region has been voted alive since a move asked for those copies */
     bool was_dead;      /* the region or its platform was dead, and may have missed that request */
     uint64_t failed_ms; /* when a cut-over to the region was given up because a step had failed */
-    /* Until this time, an outage of the region is blamed on Noctua's own steps, and doesn't
-     * count. */
+    /* Until this time, an outage of the region is blamed on Noctua's own steps, and doesn't count
+     * against the region. */
     uint64_t excused_ms;
     /* After two cut-overs that moved no users, a region that has come back from an outage can't
      * become a new destination before this time. */
@@ -61,7 +62,7 @@ struct ruling {
     /* The epoch of the move that the ruling is about. It is 0 if there is no such move, and the
      * fields up to `waived` are then 0 too. */
     uint64_t epoch;
-    uint32_t users; /* the users' region */
+    uint32_t users; /* the region to which Noctua last sent the users */
     bool is_lost;   /* the users' region is dead, or its primary can't return */
     uint32_t to;    /* where the service should be */
     enum allowance allowance;
@@ -80,12 +81,13 @@ struct ruling {
     /* Nonzero if the users have arrived in a region that hasn't answered since. The region counts
      * as having answered once it is voted alive after this time. */
     uint64_t trial_ms;
-    /* A users' region that was failing many probes may only look dead by chance. If it stays lost
-     * until this time, its death counts as certain. The time is 0 if there is no such doubt. */
+    /* If the users' region was already failing many probes, it may look dead only by chance. If it
+     * stays lost (see `is_lost`) until this time, its death counts as certain. The time is 0 if
+     * there is no such doubt. */
     uint64_t certain_ms;
-    /* After two cut-overs that moved no users, `retry_ms` is the time at which another may begin if
-     * the users' region stays lost; otherwise it is 0. `has_come_back` says that the region has
-     * once recovered after such a time, which lengthens the next wait. */
+    /* After two cut-overs that moved no users, `retry_ms` is the time at which another cut-over may
+     * begin if the users' region stays lost; otherwise it is 0. `has_come_back` says that the
+     * region has once recovered after such a time, which lengthens the next wait. */
     uint64_t retry_ms;
     bool has_come_back;
     /* `suspect_index` is the log index that opened the current confirm window, or 0. `chosen` has

@@ -7,9 +7,10 @@
 #include "core/spec.h"
 
 #define SELFTEST_ID_LENGTH 16    /* random hexadecimal digits */
-#define SELFTEST_LIMIT_MS 120000 /* the time limit of each check */
-/* Every TXT value that a self-test writes has the format of a fence. This mark takes the place of
- * the group's name, and the test's ID takes the place of the service's name. */
+#define SELFTEST_LIMIT_MS 120000 /* the time limit of each check of a self-test */
+/* Every TXT value that a self-test writes has the format of a fence (the value that identifies a
+ * service's last move). This constant takes the place of the group's name, and the test's ID takes
+ * the place of the service's name. */
 #define SELFTEST_MARK "noctua-selftest"
 
 /* A self-test writes two TXT records: a fence, and a record whose name is the test's ID followed by

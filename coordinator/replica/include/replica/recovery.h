@@ -15,31 +15,31 @@ struct held_log {
     struct state *state;
     /* Raft's current term, and the index of its last entry */
     uint64_t term, last_log_index;
-    /* The boot number that the next opening of the directory will get. Any other number shows that
-     * the node has run since the log was read. */
+    /* Each opening of the data directory raises its boot number. This is the number that the next
+     * opening should get. Any other number shows that the node has run since the log was read. */
     uint64_t next_boot;
     bool votes_alone; /* the node is its group's only voter */
 };
 
-/* Loads the log as a start would, but from a copy in `folder`, an empty temporary folder. Changes
- * nothing in options->directory, and contacts nobody. Fails where a start would fail, and with
- * ERROR_CONFLICT if the node runs. */
+/* Loads the Raft log as a start of the node would, but from a copy in `folder`, an empty temporary
+ * folder. Changes nothing in options->directory, and contacts nobody. Fails where a start would
+ * fail, and with ERROR_CONFLICT if the node runs. */
 enum error_code recovery_read_log(const struct replica_options *options, const char *folder,
                                   struct held_log *ret, struct error *error);
 
-/* Applies RECOVER to `copy`, and replaces the directory's log with a snapshot of the result. `held`
- * is what recovery_read_log has read from that directory. In `recover`, the caller sets only
- * copy_wall_ms and from_backup. One atomic rename makes the change, so after a crash the directory
- * holds either the old log or the new log. ret_old_log receives the path of the folder that keeps
- * the old log, or "" if that log was empty. */
+/* Applies the entry RECOVER to `copy`, the lost group's state, and replaces the directory's log
+ * with a snapshot of the result. `held` is what recovery_read_log has read from that directory. In
+ * `recover`, the caller sets only copy_wall_ms and from_backup. One atomic rename makes the change,
+ * so after a crash the directory holds either the old log or the new log. ret_old_log receives the
+ * path of the folder that keeps the old log, or "" if that log was empty. */
 enum error_code recovery_replace_log(const struct replica_options *options,
                                      const struct held_log *held, struct state *copy,
                                      struct command_recover recover, char ret_old_log[PATH_MAX],
                                      struct error *error);
 
 /* Checks whether another node of the group is still running. For a few seconds, exchanges HELLO
- * messages with the peers, but refuses every link. Sets *ret_name to the name of a peer that runs
- * and has a log, or to NULL if no such peer answers. */
+ * messages with the peers, but refuses every connection after that. Sets *ret_name to the name of a
+ * peer that runs and has a log, or to NULL if no such peer answers. */
 enum error_code recovery_call_roll(const struct replica_options *options, const char **ret_name,
                                    struct error *error);
 

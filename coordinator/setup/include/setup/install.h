@@ -11,11 +11,12 @@
 
 struct installation {
     const char *config_path;
-    struct node_config config; /* the configuration in the bundle */
+    struct node_config config; /* the configuration that is being installed */
     bool has_written;          /* this run has written at least one file */
 };
 
-/* Installs the bundle at this path, or from standard input if the path is NULL or "-". */
+/* Installs a bundle: the file from `noctuactl init` that holds one node's configuration,
+ * certificates and secrets. Reads it from standard input if `bundle_path` is NULL or "-". */
 int install_bundle(const char *bundle_path, const char *config_path);
 
 /* Checks the installed files, and starts the node if systemd can do that. */

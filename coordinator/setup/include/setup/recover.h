@@ -5,7 +5,7 @@
 #include "main/node.h"
 
 struct recover_request {
-    const char *backup; /* the file of `restore`; NULL for `recover` */
+    const char *backup; /* the backup file for `restore`; NULL for `recover` */
     bool shows_only;    /* --show */
     bool is_dry;        /* --dry-run */
     bool is_confirmed;  /* --yes */
@@ -22,10 +22,10 @@ struct recover_source {
 /* Carries the request out, starts the node if systemd can do that, and returns the exit status. */
 int node_recover(struct noctuad *node, const struct recover_request *request);
 
-/* Prints what the source holds, and how old it is. */
+/* Prints a summary of the state from which the new group would be made, and its age. */
 void recover_print_source(const struct noctuad *node, const struct recover_source *source);
-/* Prints what the source may lack, what the recovery will do, and what the person guarantees by
- * confirming it. */
+/* Prints what the state to recover from may lack, what the recovery will do, and what the person
+ * guarantees by confirming the recovery. */
 void recover_print_terms(const struct noctuad *node, const struct recover_source *source);
 
 #endif
