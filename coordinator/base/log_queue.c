@@ -3,8 +3,8 @@
  * lines go into a queue, which a separate thread writes out. A line that doesn't fit into the
  * queue is dropped and counted.
  *
- * A regular file has no reader, but its disk may hang. After a warning or an error, the caller waits
- * for the thread there, so that the file has the line even if the process is killed right
+ * A regular file has no reader, but its disk may hang. After a warning or an error, the caller
+ * waits for the thread there, so that the file has the line even if the process is killed right
  * afterwards. If the wait lasts too long, nobody waits any more until the thread has caught up.
  * Waiting for every line would cost a third of the commits a second.
  *

@@ -23,6 +23,7 @@
 /* A region that fails many probes may look dead by chance, but not for longer than this time. */
 #define CHANCE_MS UINT64_C(30000)
 #define LONG_WAIT 4 /* a long wait lasts this many times `confirm` */
+#define STILL_BETTER_FACTOR 2
 
 /* The context of one run of the rule: the facts that it reads, and the ruling that it fills in. */
 struct judging {
@@ -347,9 +348,12 @@ static enum reason why_unsteady(const struct judging *j, uint32_t r) {
 
 /* --- 3. What a destination must offer depends on whether the users' region is lost --- */
 
-static bool is_clearly_better(const struct situation *is, uint32_t r) {
-    return is->regions[r].errors_percent * ERRORS_BETTER_FACTOR <=
-           is->regions[is->users].errors_percent;
+/* Whether region `r` fails far fewer probes than the users' region. Measured rates vary by chance,
+ * so a cut-over that has already paused users is continued for a smaller difference. */
+static bool is_clearly_better(const struct judging *j, uint32_t r) {
+    bool has_begun = is_destination(j, r) && j->move->has_cut_over;
+    uint32_t factor = has_begun ? STILL_BETTER_FACTOR : ERRORS_BETTER_FACTOR;
+    return j->is->regions[r].errors_percent * factor <= j->is->regions[j->is->users].errors_percent;
 }
 
 /* Whether region `r` fails too many probes to be the destination. Its error rate must be clearly
@@ -359,7 +363,7 @@ static bool has_too_many_errors(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     bool must_compare = is->regions[r].standing == STANDING_SICK ||
                         (is->regions[is->users].standing == STANDING_SICK && !is_destination(j, r));
-    return must_compare && !is_clearly_better(is, r);
+    return must_compare && !is_clearly_better(j, r);
 }
 
 /* Returns every reason why the region can't be the destination, as a mask of REASON_BIT values. */
@@ -449,7 +453,7 @@ static void allow_from_answering(const struct judging *j) {
      * unhealthy. So if the users' region has been failing many probes, an automatic move waits
      * until the standby's error rate is clearly below that of the users' region. */
     bool may_be_sick = j->move->mover == MOVER_NOCTUA && is_starting(j, to) && j->is->had_errors &&
-                       !is_clearly_better(j->is, to);
+                       !is_clearly_better(j, to);
     if (!is_steady(j, to) && (j->ruling->waived & REASON_BIT(why_unsteady(j, to))) == 0) {
         allow(j, ALLOW_PREPARING, why_unsteady(j, to));
     } else if (!j->move->has_all_copies) {

@@ -108,6 +108,11 @@ RULE_MUTANTS = {
         "!j->is_lost && has_too_many_errors(j, r)}",
         "has_too_many_errors(j, r) && false}",
     ),
+    "rates-wobble": clause(
+        "a cut-over is given up as soon as the destination's rate of errors is a little higher",
+        "has_begun ? STILL_BETTER_FACTOR :",
+        "has_begun ? ERRORS_BETTER_FACTOR :",
+    ),
     "leaves-after-failure": clause(
         "a region that answers is left although the cut-over has failed",
         "(!j->is_lost || is_undo) && has_failed(j, r)}",

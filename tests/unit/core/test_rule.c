@@ -184,6 +184,18 @@ TEST(test_nothing_is_taken_from_a_region_that_answers_until_all_is_ready) {
     EXPECT(WEST, ALL, NONE);
 }
 
+TEST(test_a_cut_over_is_not_given_up_because_the_rates_wobble) {
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    set_standing(WEST, STANDING_SICK);
+    is.regions[EAST].errors_percent = 40;
+    is.regions[WEST].errors_percent = 20;
+    EXPECT(EAST, PREPARING, ERRORS);
+    take_lease();
+    EXPECT(WEST, ALL, NONE);
+    is.regions[WEST].errors_percent = 21;
+    EXPECT(EAST, PREPARING, ERRORS);
+}
+
 TEST(test_the_first_probes_of_a_cold_standby_must_be_clearly_better) {
     begin(MOVER_NOCTUA, STANDING_SICK);
     is.had_errors = is.regions[WEST].is_cold = true;
