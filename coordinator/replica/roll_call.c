@@ -38,8 +38,9 @@ static void fill_hello(struct peer_hello *hello, void *context) {
     (void)TEXT_COPY(hello->version, call->options->version);
 }
 
-/* Notes a peer that runs and has a log, and refuses every connection. A peer that still waits for
- * its first start, or to be added to the group, has none of the group's data, and doesn't count. */
+/* Refuses every connection, but first records the peer as running if its Raft log has entries. A
+ * peer that still waits for its first start, or to be added to the group, has none of the group's
+ * data, and doesn't count. */
 static enum peers_refusal check_hello(const struct peer_hello *hello, struct error *reason,
                                       void *context) {
     struct roll_call *call = context;

@@ -108,8 +108,8 @@ static enum unit_state await_unit(char ret_peers[OUTPUT_SIZE]) {
     }
 }
 
-/* Shows the failed node's log, and stops its systemd unit, which would otherwise fail again every
- * two seconds. */
+/* Shows the failed node's log, and stops and disables its systemd unit, which would otherwise fail
+ * again every two seconds. */
 static void tell_of_failure(const char *node, uint64_t since_ms) {
     char since[48];
     (void)snprintf(since, sizeof since, "--since=@%llu.%03u", (unsigned long long)(since_ms / 1000),

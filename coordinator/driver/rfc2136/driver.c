@@ -34,7 +34,8 @@ struct call {
     ldns_rdf *zone;
     uint64_t deadline_ms; /* CLOCK_BOOTTIME; no round trip begins after this time */
     struct rfc2136_key key;
-    struct rfc2136_connection *connection; /* NULL while the call waits, and once it is over */
+    /* NULL while the call is queued for a free connection, and after the call has ended. */
+    struct rfc2136_connection *connection;
     struct rfc2136_batch batch;
     ldns_pkt *update; /* for CALL_SEND and CALL_TEST; NULL once the batch owns it */
     struct rfc2136_reader *reader;

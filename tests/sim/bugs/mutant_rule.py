@@ -122,7 +122,6 @@ RULE_MUTANTS = {
         "a cut-over that has failed is tried again at once",
         "return j->ruling->regions[r].failed_ms != 0 || (",
         "return (",
-        features="third-region,runbooks",
     ),
     "waits-for-overdue-copies": clause(
         "a move waits for copies that don't come, instead of trying another region",
@@ -287,11 +286,6 @@ RULE_MUTANTS = {
         "j->ruling->retry_ms = j->is_lost ? retry_ms : 0;",
         "",
         features="runbooks",
-    ),
-    "retry-at-once": clause(
-        "after two fruitless cut-overs, a region that is up for just `confirm` is tried again and again",
-        "is_new_try && j->ruling->regions[r].doubted_ms != 0}",
-        "false}",
     ),
     "fruitless-without-dns": clause(
         "after two fruitless cut-overs, another begins although users can't follow",

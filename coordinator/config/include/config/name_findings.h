@@ -41,8 +41,9 @@ struct name_findings {
     struct name_finding items[NAME_FINDING_MAX];
 };
 
-/* Adds a finding, unless the list already has one with the same text. The text is sanitized to one
- * line of valid UTF-8, so it can safely quote data from a zone. */
+/* Adds a finding, unless the list already has one with the same text. A full list only counts it in
+ * `left_out`. The text is sanitized to one line of valid UTF-8, so it can safely quote data from a
+ * zone. */
 __attribute__((format(printf, 3, 4))) void name_findings_add(struct name_findings *findings,
                                                              enum name_problem problem,
                                                              const char *format, ...);

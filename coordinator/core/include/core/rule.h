@@ -99,7 +99,9 @@ struct situation {
     bool had_errors;
     /* The move was decided because the users' region is dead, and no ruling has judged it yet. */
     bool is_confirmed_dead;
-    bool cannot_return;   /* the primary has left the users' region, and can't return */
+    /* A move may have promoted a MongoDB member elsewhere, and the region to which users are sent
+     * has no member that is fit to become primary again. */
+    bool cannot_return;
     bool has_lost_checks; /* `switch` has ended the region's checks with `standby: skip` */
     bool runs_after_move; /* a runbook with the key `after` is running */
     /* The leader lacks a current reading of the replica set, or of the zones' APIs. */

@@ -1,10 +1,12 @@
-/* The last answer of the rule for moves (core/rule.h), as the leader has committed it with the
- * entry RULING. The executor takes a step only if the ruling allows the step, every node shows the
- * ruling's reasons to people, and the next leader continues from the ruling's notes.
+/* A ruling says where a service should be, and how far its move may go. It is the last answer of
+ * the rule for moves (core/rule.h), as the leader has committed it with the entry RULING. The
+ * executor takes a step only if the ruling allows the step, every node shows the ruling's reasons
+ * to people, and the next leader continues from its deadlines and other notes.
  *
  * A wrong ruling can't break the service's data or its lease, so state_apply stores it without
- * judging it. At worst, it exempts every second move from `cooldown` and `max_moves`. A later
- * version may therefore change the rule, and give new reasons, without a feature level. */
+ * judging it. At worst, a wrong ruling lets a move bypass `cooldown` and `max_moves`, but never
+ * twice in a row. A later version may therefore change the rule, and give new reasons, without a
+ * feature level. */
 #ifndef CORE_RULING_H
 #define CORE_RULING_H
 
@@ -52,9 +54,6 @@ struct region_notes {
     /* Until this time, an outage of the region is blamed on Noctua's own steps, and doesn't count
      * against the region. */
     uint64_t excused_ms;
-    /* After two cut-overs that moved no users, a region that has come back from an outage can't
-     * become a new destination before this time. */
-    uint64_t doubted_ms;
 };
 
 struct ruling {
