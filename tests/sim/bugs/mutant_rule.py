@@ -169,6 +169,7 @@ RULE_MUTANTS = {
         "a region with errors that looks dead for a moment loses its store, although its users can't follow",
         "may_be_alive && !j->is->regions[to].can_get_users",
         "false",
+        features="errors,before-switch",
     ),
     "dead-by-chance": clause(
         "a region with errors that looks dead for a moment loses its store to a standby that isn't ready",
@@ -205,7 +206,7 @@ RULE_MUTANTS = {
         "a move is replaced as soon as the answer differs",
         "return may_recover ? LONG_WAIT * is->confirm_ms : is->confirm_ms;",
         "return may_recover * 0;",
-        features="third-region,runbooks",
+        features="errors,before-switch",
     ),
     "no-patience-with-recovery": clause(
         "a destination that has just returned gets no extra time",
