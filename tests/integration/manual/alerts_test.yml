@@ -1,5 +1,5 @@
 # For `promtool test rules`; test_reference.py runs it. "0x6" would be a hexadecimal number.
-rule_files: [../../deploy/prometheus/alerts.yml]
+rule_files: [../../../deploy/prometheus/alerts.yml]
 tests:
   - name: a group that is well, with an election and a short restart
     interval: 1m
