@@ -213,6 +213,7 @@ static DEFINE_TABLE(region_notes_table, struct region_notes, region_notes,
     ROW_TIME(struct region_notes, failed_ms),
     ROW_TIME(struct region_notes, excused_ms),
     ROW_BOOL(struct region_notes, was_dead),
+    ROW_TIME(struct region_notes, doubted_ms),
 );
 
 DEFINE_TABLE(ruling_table, struct ruling, ruling,

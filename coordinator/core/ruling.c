@@ -39,7 +39,7 @@ enum gate reason_gate(uint32_t reason) {
 static bool notes_are_equal(const struct region_notes *a, const struct region_notes *b) {
     return a->lack == b->lack && a->due_ms == b->due_ms && a->has_answered == b->has_answered &&
            a->was_dead == b->was_dead && a->failed_ms == b->failed_ms &&
-           a->excused_ms == b->excused_ms;
+           a->excused_ms == b->excused_ms && a->doubted_ms == b->doubted_ms;
 }
 
 bool rulings_are_alike(const struct ruling *a, const struct ruling *b) {

@@ -248,6 +248,18 @@ static void note_backoff(const struct judging *j) {
     j->ruling->retry_ms = j->is_lost ? retry_ms : 0;
 }
 
+/* After two cut-overs that moved no users, a region that was down must be up for `confirm` plus
+ * `notice_ms` before it becomes a new destination. Otherwise a region that keeps dying just after
+ * `confirm` would be tried again and again. This function sets `doubted_ms` to the end of that
+ * wait. */
+static void note_doubt(const struct judging *j, uint32_t r) {
+    struct region_notes *notes = &j->ruling->regions[r];
+    uint64_t until_ms = j->is->was_fruitless && j->is->regions[r].standing == STANDING_RETURNED
+                            ? RULING_UNDATED
+                            : at_most(j, notes->doubted_ms, j->is->notice_ms);
+    notes->doubted_ms = until_ms > j->is->now_ms ? until_ms : 0;
+}
+
 /* --- 2. The possible destinations are ranked --- */
 
 static bool has_copies(const struct judging *j, uint32_t r) {
@@ -369,6 +381,7 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     } rows[] = {
         {region->gate, region->gate != REASON_NONE},
         {why_unsteady(j, r), !is_up},
+        {REASON_DOUBTED, is_new_try && j->ruling->regions[r].doubted_ms != 0},
         {REASON_FRUITLESS, is_new_try && j->move->mover != MOVER_NONE && is->is_bounded},
         {REASON_NO_DNS, !region->can_get_users && is_new_try && is->was_fruitless},
         /* The remaining rows apply while the users' region still answers: don't disturb its users
@@ -677,6 +690,7 @@ static struct judging begin_judging(const struct situation *is, struct ruling *r
     for (uint32_t i = 0; i < is->order_count; i++) {
         note_copies(&j, is->order[i]);
         note_failure(&j, is->order[i]);
+        note_doubt(&j, is->order[i]);
     }
     ruling->certain_ms = find_certain_ms(&j);
     ruling->trial_ms = find_trial_ms(&j);

@@ -55,8 +55,8 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
                      s->ruling.has_come_back || s->ruling.certain_ms != 0;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const struct region_notes *notes = &s->ruling.regions[r];
-        has_notes =
-            has_notes || notes->due_ms != 0 || notes->failed_ms != 0 || notes->excused_ms != 0;
+        has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||
+                    notes->excused_ms != 0 || notes->doubted_ms != 0;
     }
     return state_has(state, FEATURE_RULINGS) && service_is_managed(s) &&
            (is_judged(s) || s->suspect.open || has_notes);

@@ -288,6 +288,11 @@ RULE_MUTANTS = {
         "",
         features="runbooks",
     ),
+    "retry-at-once": clause(
+        "after two fruitless cut-overs, a region that is up for just `confirm` is tried again and again",
+        "        note_doubt(&j, is->order[i]);\n",
+        "        (void)note_doubt;\n",
+    ),
     "fruitless-without-dns": clause(
         "after two fruitless cut-overs, another begins although users can't follow",
         "!region->can_get_users && is_new_try && is->was_fruitless}",

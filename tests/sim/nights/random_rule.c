@@ -102,6 +102,7 @@ static void draw_answer(struct sim *sim, const struct situation *is, struct rand
         notes->has_answered = one_in(chance, 2);
         notes->failed_ms = draw_time_ms(chance, is->now_ms, 4);
         notes->excused_ms = draw_time_ms(chance, is->now_ms, 16);
+        notes->doubted_ms = notes->failed_ms;
         notes->was_dead = notes->has_answered;
     }
 }

@@ -160,6 +160,17 @@ TEST(test_a_cancel_after_the_users_have_moved_does_not_prolong_cooldown, PLAY) {
     assert_int_equal(policy_cooldown_end_ms(group->state, 0), end_ms);
 }
 
+TEST(test_a_doubted_region_is_not_chosen_for_a_decision, PLAY) {
+    struct group *group = play_open(0);
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_false(play_lead(group, CONFIRM_S - 2));
+    uint64_t until_ms = group->wall_ms + 5000;
+    group_service(group)->ruling.regions[WEST].doubted_ms = until_ms;
+    assert_false(play_lead(group, 4));
+    assert_true(play_lead(group, CONFIRM_S));
+    assert_true(group->wall_ms >= until_ms);
+}
+
 TEST(test_a_lease_that_never_ran_out_is_no_fruitless_cut_over, PLAY) {
     struct group *group = play_open(0);
     play_failover(group);

@@ -535,6 +535,21 @@ TEST(test_after_two_fruitless_cut_overs_a_new_try_needs_time_and_dns) {
     EXPECT(NORTH, PREPARING, DOWN);
 }
 
+TEST(test_after_two_fruitless_cut_overs_a_destination_must_stay_up_for_longer) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    is.was_fruitless = true;
+    set_standing(WEST, STANDING_DEAD);
+    set_standing(NORTH, STANDING_RETURNED);
+    EXPECT(EAST, PREPARING, DOWN);
+    set_standing(NORTH, STANDING_WELL);
+    EXPECT(EAST, PREPARING, DOWN);
+    is.suspect_index = 1;
+    judge();
+    assert_int_equal(ruling.regions[NORTH].lack, REASON_DOUBTED);
+    pass(is.notice_ms);
+    EXPECT(NORTH, PREPARING, DOWN);
+}
+
 TEST(test_a_third_cut_over_that_moves_the_users_is_no_comeback) {
     begin(MOVER_NOCTUA, STANDING_DEAD);
     is.was_fruitless = true;

@@ -54,6 +54,9 @@ struct region_notes {
     /* Until this time, an outage of the region is blamed on Noctua's own steps, and doesn't count
      * against the region. */
     uint64_t excused_ms;
+    /* After two cut-overs that moved no users, a region that has come back from an outage can't
+     * become a new destination before this time. */
+    uint64_t doubted_ms;
 };
 
 struct ruling {
