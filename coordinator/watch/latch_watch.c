@@ -358,6 +358,7 @@ uint64_t latch_watch_unwritable(const struct latch_watch *watch) {
 
 void latch_watch_find_facts(const struct latch_watch *watch, const struct inspector *inspector,
                             uint32_t service, struct latch_facts *ret) {
+    assert(watch != NULL && service < SERVICE_MAX);
     const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[service];
     const struct latch_reading *reading = find_reading(watch, spec->name);
     *ret = (struct latch_facts){
