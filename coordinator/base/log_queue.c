@@ -6,7 +6,7 @@
  * A regular file has no reader, but its disk may hang. After a warning or an error, the caller
  * waits for the thread there, so that the file has the line even if the process is killed right
  * afterwards. If the wait lasts too long, nobody waits any more until the thread has caught up.
- * Waiting for every line would cost a third of the commits a second.
+ * Waiting for every line would slow down every commit.
  *
  * The functions are declared in base/log.h. */
 #include <errno.h>
