@@ -534,6 +534,7 @@ class Group:
                 return None
             execution = json.loads(done.stdout).get("execution")
             right = execution and (epoch is None or execution["epoch"] == epoch)
+            assert right or not execution or execution["epoch"] < epoch, f"a later move has begun: {execution}"
             return execution if right and execution["phase"] == "ended" else None
 
         return wait_until(ended, seconds, f"the end of a move of {name}")

@@ -37,16 +37,17 @@ static const char *number_text(uint64_t number, char text[NUMBER_SIZE]) {
     return text;
 }
 
-/* Whether the move of a failed `before_switch` has continued. The rule gives an automatic failover
- * up instead if the users' region answers. */
-static bool has_move_gone_on(const struct state *state, const struct run *run) {
+/* Returns the words for what the failure of `before_switch` has done to the run's move. Until a
+ * failover has switched or ended, the words leave open whether the rule will let it continue. */
+static const char *failure_words(const struct state *state, const struct run *run) {
+    if (!run->of_failover || ending_of_epoch(state, run->service, run->epoch).kind != ENDING_NONE) {
+        return "stopped at";
+    }
     uint32_t service = state_find_service(state, run->service);
-    const struct service *s = service == NONE_INDEX ? NULL : &state->services[service];
-    bool will_be_given_up = s != NULL && s->ruling.epoch == run->epoch && s->execution.automatic &&
-                            !run->of_undo && !s->ruling.is_lost &&
-                            !move_has_switched(&s->execution);
-    return run->of_failover && !will_be_given_up &&
-           ending_of_epoch(state, run->service, run->epoch).kind == ENDING_NONE;
+    const struct execution *move =
+        service == NONE_INDEX ? NULL : &state->services[service].execution;
+    bool is_undecided = move != NULL && move->epoch == run->epoch && !move_has_switched(move);
+    return is_undecided ? "had a failure in" : "went on without";
 }
 
 /* Appends the runbook's name and the run's current step to the concern's text, for example
@@ -58,10 +59,7 @@ static const struct run_step *say_run_step(const struct state *state, const stru
     const struct node *node = run_step_node(state, &run->steps[index]);
     if (run_is_before_switch(run)) {
         concern_say(concern->text, "the %s to %s %s ", run->of_failover ? "failover" : "switchover",
-                    run->to,
-                    run_is_open(run)               ? "waits for"
-                    : has_move_gone_on(state, run) ? "went on without"
-                                                   : "stopped at");
+                    run->to, run_is_open(run) ? "waits for" : failure_words(state, run));
     }
     concern_say(concern->text, "%s, step %" PRIu32 " (%s%s%s): ", run->runbook, index + 1,
                 run_step_kind_text(run->steps[index].what.kind), node == NULL ? "" : " on ",

@@ -329,10 +329,10 @@ def test_false_alarm(moving, replica_set, writer, world):
 
 
 @contextlib.contextmanager
-def moving_with_points(tmp_path, world, replica_set):
+def moving_with_points(tmp_path, world, replica_set, more=""):
     """As `moving`, of nodes that stop themselves where a test wants it."""
     with running_group(tmp_path / "group", world, noctua.Group.with_test_points) as group:
-        group.apply_spec(extra=section(replica_set))
+        group.apply_spec(extra=section(replica_set, more))
         noctua.wait_until(lambda: knows_all(group), 60, "the set is known")
         group.adopt()
         group.wait_for_health()
@@ -390,7 +390,7 @@ def test_somebody_else_promotes(tmp_path, world, version):
             replica_set.primary().command("replSetStepDown", 60)
 
     with mongod.running(tmp_path / "set", version, FIVE) as replica_set, \
-            moving_with_points(tmp_path, world, replica_set) as group:
+            moving_with_points(tmp_path, world, replica_set, OUTLASTS_ELECTIONS) as group:
         writer = Writer(replica_set)
         try:
             for epoch, to, by_hand in ((2, WEST, step_up), (3, EAST, step_down)):

@@ -271,12 +271,14 @@ TEST(test_a_failed_runbook_says_whether_its_failover_goes_on, TOLD) {
     played = play_open(WITH_RUNBOOK);
     play_failover(played);
     play_program(played, play_begin_run(played), RUN_STEP_FAILED);
+    expect_failed_run("to us-west-2 had a failure in prepare");
+    play_assert_arrives(played, WEST);
     expect_failed_run("to us-west-2 went on without prepare");
 
     played = play_open(WITH_RUNBOOK);
     play_failover_for_errors(played);
     play_program(played, play_begin_run(played), RUN_STEP_FAILED);
-    expect_failed_run("to us-west-2 stopped at prepare");
+    expect_failed_run("to us-west-2 had a failure in prepare");
     assert_true(play_lead(played, 5));
     expect_failed_run("to us-west-2 stopped at prepare");
 }
