@@ -21,7 +21,7 @@
 
 #include "base/log.h"
 
-enum { EXIT_WAIT_MS = 1000, FILE_WAIT_MS = 250 };
+enum { EXIT_WAIT_MS = 1000, FILE_WAIT_MS = 250, COLLECT_MS = 2 };
 
 struct batch {
     size_t size_bytes;
@@ -34,11 +34,15 @@ static struct batch batches[2];
 static struct {
     pthread_mutex_t mutex;
     pthread_cond_t changed;
+    pthread_cond_t awaited;   /* signalled when a caller begins to wait for the thread */
+    unsigned waiting_count;   /* callers that wait for the thread */
     struct batch *collecting; /* NULL if the queue isn't in use */
     bool is_writing;
     bool is_file, is_behind; /* is_behind: the file has missed FILE_WAIT_MS */
     uint64_t dropped_count, told_count;
-} queue = {.mutex = PTHREAD_MUTEX_INITIALIZER, .changed = PTHREAD_COND_INITIALIZER};
+} queue = {.mutex = PTHREAD_MUTEX_INITIALIZER,
+           .changed = PTHREAD_COND_INITIALIZER,
+           .awaited = PTHREAD_COND_INITIALIZER};
 
 /* Writes all the bytes to standard error. After an error the remaining bytes are dropped,
  * because there is no other place to report the error. */
@@ -68,11 +72,23 @@ static void write_batch(struct batch *batch) {
     batch->size_bytes = 0;
 }
 
+static struct timespec time_in(long ms) {
+    struct timespec now;
+    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    long ns = now.tv_nsec + ms * 1000000;
+    return (struct timespec){now.tv_sec + ns / 1000000000, ns % 1000000000};
+}
+
 static void *write_for_ever(void *unused) {
     (void)unused;
     for (;;) {
         (void)pthread_mutex_lock(&queue.mutex);
         queue.is_writing = false;
+        if (queue.waiting_count == 0) {
+            /* Let lines collect. Waking this thread for each line would slow down every commit. */
+            struct timespec until = time_in(COLLECT_MS);
+            (void)pthread_cond_clockwait(&queue.awaited, &queue.mutex, CLOCK_MONOTONIC, &until);
+        }
         while (queue.collecting->size_bytes == 0) {
             queue.is_behind = false;
             (void)pthread_cond_broadcast(&queue.changed);
@@ -93,20 +109,21 @@ static void *write_for_ever(void *unused) {
     return NULL;
 }
 
+static bool is_written(void) {
+    return queue.collecting == NULL || (!queue.is_writing && queue.collecting->size_bytes == 0);
+}
+
 /* Returns whether the queue was written in time. The caller holds the mutex. */
 static bool wait_until_written(long most_ms) {
-    struct timespec until;
-    (void)clock_gettime(CLOCK_MONOTONIC, &until);
-    long until_ns = until.tv_nsec + most_ms * 1000000;
-    until = (struct timespec){until.tv_sec + until_ns / 1000000000, until_ns % 1000000000};
+    struct timespec until = time_in(most_ms);
     int failure = 0;
-    while (queue.collecting != NULL && (queue.is_writing || queue.collecting->size_bytes > 0)) {
-        if (failure != 0) {
-            return false;
-        }
+    queue.waiting_count++;
+    (void)pthread_cond_signal(&queue.awaited);
+    while (!is_written() && failure == 0) {
         failure = pthread_cond_clockwait(&queue.changed, &queue.mutex, CLOCK_MONOTONIC, &until);
     }
-    return true;
+    queue.waiting_count--;
+    return is_written();
 }
 
 /* Waits until the queue is written, because the last lines say why the process ends. If the

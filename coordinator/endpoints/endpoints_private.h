@@ -4,6 +4,7 @@
 #ifndef ENDPOINTS_PRIVATE_H
 #define ENDPOINTS_PRIVATE_H
 
+#include <jansson.h>
 #include <stdatomic.h>
 #include <uv.h>
 
@@ -17,13 +18,14 @@
 #define HTTP_CODE_MAX 12 /* the number of counters for HTTP statuses */
 #define HTTP_EVENT_PENDING_MAX 4096
 
-/* An event in the text format of /events. The main loop makes it and passes it to the endpoint
+/* An event for the stream /events. The main loop makes it and passes it to the endpoint
  * thread, which keeps it for clients that reconnect. */
 struct http_event {
     struct http_event *next;
     uint64_t number;
-    size_t size_bytes;
-    char text[];
+    const char *kind;
+    json_t *document;
+    char *text; /* NULL until a client needs the event */
 };
 
 enum http_phase {

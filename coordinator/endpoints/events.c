@@ -11,22 +11,45 @@
 #include "explain/past.h"
 #include "endpoints_private.h"
 
-/* Returns the event in the format of the stream, or NULL if memory ran out for its JSON. */
-static struct http_event *render_event(const struct state *state, const struct event *event,
-                                       uint64_t number) {
-    char *json = document_render(document_event_for_http(state, number), JSON_COMPACT);
-    if (json == NULL) {
+/* Returns the event with its JSON document, or NULL if memory ran out for that document. */
+static struct http_event *make_event(const struct state *state, const struct event *event,
+                                     uint64_t number) {
+    json_t *document = document_event_for_http(state, number);
+    if (document_memory_lacked() || document == NULL) {
+        json_decref(document);
         return NULL;
     }
-    const char *kind = event_kind_text(event->kind);
-    size_t size =
-        sizeof "id: 18446744073709551615\nevent: \ndata: \n\n" + strlen(kind) + strlen(json);
-    struct http_event *rendered = allocate_zeroed(sizeof *rendered + size);
-    rendered->number = number;
-    rendered->size_bytes = (size_t)snprintf(
-        rendered->text, size, "id: %" PRIu64 "\nevent: %s\ndata: %s\n\n", number, kind, json);
-    free(json);
-    return rendered;
+    struct http_event *made = allocate_zeroed(sizeof *made);
+    *made = (struct http_event){
+        .number = number, .kind = event_kind_text(event->kind), .document = document};
+    return made;
+}
+
+static void free_event(struct http_event *event) {
+    if (event != NULL) {
+        json_decref(event->document);
+        free(event->text);
+        free(event);
+    }
+}
+
+/* Sends the event in the format of the stream. The text is made when the first client needs it,
+ * because most nodes have no client, and making the text would slow down every commit. If memory
+ * runs out, the client sees a gap in the ids. */
+static void send_event(struct http_connection *connection, struct http_event *event) {
+    char *json =
+        event->text == NULL ? document_render(json_incref(event->document), JSON_COMPACT) : NULL;
+    if (json != NULL) {
+        size_t size = sizeof "id: 18446744073709551615\nevent: \ndata: \n\n" + strlen(event->kind) +
+                      strlen(json);
+        event->text = allocate_zeroed(size);
+        (void)snprintf(event->text, size, "id: %" PRIu64 "\nevent: %s\ndata: %s\n\n", event->number,
+                       event->kind, json);
+        free(json);
+    }
+    if (event->text != NULL) {
+        http_connection_push(connection, event->text, strlen(event->text));
+    }
 }
 
 /* Called on the main loop. Pushes the event onto a lock-free stack, which the endpoint thread later
@@ -50,10 +73,10 @@ void http_endpoints_publish_events(struct http_endpoints *endpoints, const struc
         if (event == NULL || atomic_load(&endpoints->pending_events) >= HTTP_EVENT_PENDING_MAX) {
             continue; /* the thread doesn't keep up; its clients see the gap in the ids */
         }
-        struct http_event *rendered = render_event(state, event, number);
-        if (rendered != NULL) {
+        struct http_event *made = make_event(state, event, number);
+        if (made != NULL) {
             atomic_fetch_add(&endpoints->pending_events, 1);
-            push_event(endpoints, rendered);
+            push_event(endpoints, made);
         }
     }
     if (first <= newest) {
@@ -63,14 +86,14 @@ void http_endpoints_publish_events(struct http_endpoints *endpoints, const struc
 
 static void keep_event(struct http_endpoints *endpoints, struct http_event *event) {
     struct http_event **slot = &endpoints->events[event->number % HTTP_EVENT_KEPT_MAX];
-    free(*slot);
+    free_event(*slot);
     *slot = event;
     endpoints->last_event = event->number;
     struct http_connection *next = NULL;
     for (struct http_connection *c = endpoints->connections; c != NULL; c = next) {
         next = c->next;
         if (c->phase == HTTP_STREAMING) {
-            http_connection_push(c, event->text, event->size_bytes);
+            send_event(c, event);
         }
     }
 }
@@ -102,9 +125,9 @@ void http_events_begin(struct http_connection *connection, uint64_t last) {
         first = newest - HTTP_EVENT_KEPT_MAX + 1;
     }
     for (uint64_t number = first; number <= newest; number++) {
-        const struct http_event *event = endpoints->events[number % HTTP_EVENT_KEPT_MAX];
+        struct http_event *event = endpoints->events[number % HTTP_EVENT_KEPT_MAX];
         if (event != NULL && event->number == number) {
-            http_connection_push(connection, event->text, event->size_bytes);
+            send_event(connection, event);
         }
     }
 }
@@ -112,6 +135,6 @@ void http_events_begin(struct http_connection *connection, uint64_t last) {
 void http_events_finish(struct http_endpoints *endpoints) {
     http_events_take(endpoints);
     for (uint32_t i = 0; i < HTTP_EVENT_KEPT_MAX; i++) {
-        free(endpoints->events[i]);
+        free_event(endpoints->events[i]);
     }
 }

@@ -401,7 +401,7 @@ void result_answer(struct operator_request *request, enum core_error result, uin
         result = client == NULL ? CORE_TOO_OLD : (enum core_error)client->result;
         index = client == NULL ? index : client->index;
     }
-    struct answer answer = {.index = index};
+    struct answer answer = {.index = index, .facts = &facts};
     if (result == CORE_OK) {
         say_done(request, &facts, index, repeated, &answer);
     } else {

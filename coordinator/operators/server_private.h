@@ -105,6 +105,7 @@ struct answer {
     bool more, stale;
     ProtobufCBinaryData part; /* of a backup, which has `whole_bytes` */
     uint64_t whole_bytes;
+    const struct facts *facts; /* may be NULL; saves the time of gathering the facts again */
 };
 
 /* server.c */

@@ -120,7 +120,7 @@ void session_send(struct operator_client *client, uint64_t sequence, struct answ
         json_decref(answer->document);
         return; /* the rest of the node may be closing, too */
     }
-    struct facts facts = server_facts(client->server);
+    struct facts facts = answer->facts != NULL ? *answer->facts : server_facts(client->server);
     uint32_t leader = state_find_node(facts.state, facts.leader_id);
     /* The message may quote any bytes of the request, and may be cut in the middle of a character.
      * A protobuf string must be UTF-8. */

@@ -50,6 +50,9 @@ static bool is_judged(const struct service *service) {
 
 bool rule_is_needed(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
+    if (!state_has(state, FEATURE_RULINGS) || !service_is_managed(s)) {
+        return false;
+    }
     bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
                      s->ruling.suspect_index != 0 || s->ruling.retry_ms != 0 ||
                      s->ruling.has_come_back || s->ruling.certain_ms != 0;
@@ -58,8 +61,7 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
         has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||
                     notes->excused_ms != 0 || notes->doubted_ms != 0;
     }
-    return state_has(state, FEATURE_RULINGS) && service_is_managed(s) &&
-           (is_judged(s) || s->suspect.open || has_notes);
+    return is_judged(s) || s->suspect.open || has_notes;
 }
 
 bool rule_needs_dns(const struct state *state, uint32_t service) {
