@@ -31,17 +31,20 @@ SHORT = {
         "test_primary_goes_to_and_fro[world-4.4]",
         "test_a_refused_step_pages_while_the_move_goes_on",
         "test_primary_is_followed[world-4.4]", "test_a_config_is_sent_once",
+        "test_region_hangs[world-4.4]", "test_configs_that_differ_in_their_term_hold_nothing_up",
+        "test_nobody_takes_it_back[world-4.4-False]", "test_nobody_takes_it_back[world-4.4-True]",
+        "test_false_alarm[world-3.6]", "test_primary_moves_by_itself[world-4.4]",
+        "test_without_a_write_check[world-3.6]",
     },
     "test_mongo_forced.py": {
         "test_a_declaration_is_checked[world-3.6]", "test_leader_killed_at[world-4.4-after-reply]",
-        "test_a_write_concern_is_missed_beforehand",
+        "test_a_write_concern_is_missed_beforehand", "test_hung_members_hold_nothing_up[world-4.4]",
     },
     "test_mongo_races.py": {
         "test_somebody_changes_the_config_meanwhile[world-4.4]",
         "test_a_late_step_up_heals_by_itself[world-3.6]",
         "test_how_a_forced_config_counts[world-3.6]", "test_how_a_forced_config_counts[world-4.4]",
     },
-    "test_mongo_boundaries.py": set(),
 }
 
 

@@ -1,25 +1,25 @@
 """kill -9 of the leader at every boundary of a promotion: no step twice, none lost, no acknowledged
-write lost. One group and one real replica set live through all of it, going to and fro."""
+write lost. One group and one replica set live through all of it, going to and fro."""
 
 import mongod
 import noctua
 import pytest
 from conftest import running_group, running_world
-from test_mongo_move import EAST, FIVE, WEST, Writer, knows_all, region_of_primary, section, steps
+from test_mongo_move import EAST, FIVE, OUTLASTS_ELECTIONS, WEST, Writer, knows_all, region_of_primary, section, steps
 
 POINTS = ["before-intent", "after-intent", "before-attempt", "after-attempt", "before-send",
           "after-send", "after-reply", "before-outcome", "after-outcome"]
 STEPS = {1: "prefer", 2: "promote", 3: "write"}  # in their order, when all members are well
 
 
-@pytest.fixture(scope="module", params=mongod.VERSIONS[-1:])
+@pytest.fixture(scope="module", params=["world-4.4", mongod.VERSIONS[-1]])
 def scene(request, tmp_path_factory):
     """(group, replica set, writer)"""
     directory = tmp_path_factory.mktemp("boundaries")
     with mongod.running(directory / "set", request.param, FIVE) as replica_set, \
             running_world(directory / "world") as world, \
             running_group(directory / "group", world, noctua.Group.with_test_points) as group:
-        group.apply_spec(extra=section(replica_set))
+        group.apply_spec(extra=section(replica_set, OUTLASTS_ELECTIONS))
         noctua.wait_until(lambda: knows_all(group), 60, "the set is known")
         group.adopt()
         writer = Writer(replica_set)
@@ -32,6 +32,7 @@ def scene(request, tmp_path_factory):
 CASES = [(p, n) for p in POINTS for n in STEPS if (p, n) != ("after-reply", 3)]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("point,nth", CASES, ids=[f"{p}-{STEPS[n]}" for p, n in CASES])
 def test_leader_killed_at(scene, point, nth):
     group, replica_set, writer = scene

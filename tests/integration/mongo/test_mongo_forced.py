@@ -141,6 +141,7 @@ def test_forced_and_back(moving, replica_set, writer, world):
     assert writer.lost() == gone
 
 
+@pytest.mark.slow
 def test_hung_members_hold_nothing_up(moving, replica_set, writer, world):
     """They are stopped, not dead: left out all the same, and they wake up to a set without them."""
     writer.wait_for_more()

@@ -138,6 +138,7 @@ def test_a_config_is_sent_once(bare_group, tmp_path):
         assert [(e["reply"], e["change"]) for e in sent] == [(0, "version 2")], sent
 
 
+@pytest.mark.slow
 def test_region_hangs(moving, replica_set, writer, world):
     """Its members and its node are stopped, not dead: they still believe what they believed."""
     writer.wait_for_more()
@@ -163,6 +164,7 @@ def test_region_hangs(moving, replica_set, writer, world):
     assert writer.lost() == []
 
 
+@pytest.mark.slow
 def test_configs_that_differ_in_their_term_hold_nothing_up(bare_group, tmp_path, world):
     """A new primary writes its term into the config. While members hang, a real 4.4 asks each of them
     for 30 s before it takes that one; what it has says the same, and majority writes go on."""
@@ -194,6 +196,7 @@ def test_configs_that_differ_in_their_term_hold_nothing_up(bare_group, tmp_path,
         assert writer.lost() == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("by_itself", [False, True])
 @pytest.mark.parametrize("version", ["world-4.4", mongod.VERSIONS[-1]])
 def test_nobody_takes_it_back(bare_group, tmp_path, world, version, by_itself):
@@ -315,6 +318,7 @@ def test_only_laggards_are_left(bare_group, replica_set, world, writer):
     assert writer.lost() == []
 
 
+@pytest.mark.slow
 def test_false_alarm(moving, replica_set, writer, world):
     """One node can't see the region; the primary is fine, and nothing moves."""
     node = moving.followers()[0]
@@ -445,6 +449,7 @@ def test_primary_goes_to_and_fro(bare_group, replica_set, writer):
     assert writer.lost() == []
 
 
+@pytest.mark.slow
 def test_primary_moves_by_itself(moving, replica_set, writer):
     """That is the set's own business: the service stays, and somebody is told."""
     for node in moving.nodes.values():
@@ -512,6 +517,7 @@ def test_primary_is_followed(bare_group, tmp_path, version):
         assert bare_group.service()["epoch"] == epoch and bare_group.service()["active"] == EAST
 
 
+@pytest.mark.slow
 def test_without_a_write_check(bare_group, replica_set):
     """The set's own commit point tells whether a majority follows."""
     text = section(replica_set).replace("      write_check: nocturnal.noctua\n", "")
