@@ -13,8 +13,9 @@
 #include "explain/outage.h"
 #include "explain/words.h"
 
-/* The service that a remark_on_ function checks for a minor problem, with the results that `status`
- * already has for it. */
+/* The argument of the remark_on_ functions, each of which checks one service for a minor problem
+ * that the summary of `status` should mention. It identifies the service, and has the results that
+ * `status` has already computed for it. */
 struct subject {
     const struct facts *facts;
     uint32_t service;

@@ -38,9 +38,10 @@ static const struct move *find_last_move(const struct state *state, const char *
     return NULL;
 }
 
-/* Returns the failover that `status` should mention for the service; its member `move` is NULL if
- * there is none. The service's last move must be a failover that led to the region which is active
- * now. A move that only undid the move before it isn't mentioned. */
+/* Returns the finished failover that `status` should mention for the service. The result's member
+ * `move` is NULL if there is none. Only the service's last move is considered, and only if it was a
+ * failover to the region that is active now. A failover that only undid the preceding move isn't
+ * mentioned. */
 static struct failover find_failover(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -70,8 +71,8 @@ static bool matters_more(const struct failover *a, const struct failover *b) {
     return a->is_down != b->is_down ? a->is_down : a->ended_wall_ms > b->ended_wall_ms;
 }
 
-/* Appends one sentence about all failovers that left the same region as `first`. Clears their
- * entries in `all`, so that no later sentence repeats them. */
+/* Appends one sentence about all failovers in `all` that moved a service out of the same region as
+ * the failover `first`. Clears their entries in `all`, so that no later sentence repeats them. */
 static void say_from_region(const struct facts *facts, struct failover first,
                             struct failover all[SERVICE_MAX], char text[OPENING_SIZE]) {
     const struct state *state = facts->state;

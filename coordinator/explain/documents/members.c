@@ -22,7 +22,8 @@ static json_t *left_out_hosts(const struct service *service, const struct mongo_
     return hosts;
 }
 
-/* Returns the age as a JSON number, or null if the event has never happened. */
+/* Returns the time since an event, such as a member's last answer, as a JSON number. Returns null
+ * if the event has never happened. */
 static json_t *known_age(uint32_t age_ms) {
     return document_number_if(age_ms != MONGO_AGE_NEVER, age_ms);
 }

@@ -16,9 +16,9 @@
  * each DNS zone, and one each from the replica set, the name servers and the latch. */
 #define CLUE_MAX (ZONE_MAX + 3)
 
-/* The clues: what each source, such as a DNS zone, shows about the region that serves a service.
- * The array `at` is sorted by importance. The replica set comes first, because it shows where the
- * service's data is written. */
+/* What each source (a DNS zone, the name servers, the latch or the replica set) shows about the
+ * region that serves a service. Each source gives one "clue" in the array `at`, which is sorted by
+ * importance. The replica set comes first, because it shows where the service's data is written. */
 struct clues {
     const struct state *state;
     uint32_t service;
@@ -67,9 +67,9 @@ static void list_clues(struct clues *clues) {
     }
 }
 
-/* Appends the name of a clue's source and the regions in which that source says the service may be,
- * such as "records: us-west-2". Regions in which the service may not run are listed only if no
- * other region fits. */
+/* Appends the name of one source of evidence, such as a zone's records, and the regions in which
+ * that source says the service may be: "records: us-west-2". Regions in which the spec doesn't let
+ * the service run are listed only if the source points to no other region. */
 static void say_clue(const struct clues *clues, const struct named_clue *named,
                      char text[CONCERN_TEXT_SIZE]) {
     const struct clue *clue = named->clue;
@@ -105,8 +105,9 @@ static uint32_t choose_region(const struct clues *clues, uint32_t remembered) {
                                                    : (uint32_t)__builtin_ctz(regions);
 }
 
-/* Each recovery of the group of nodes creates a new incarnation of the group, which the fences in
- * the targets name. Looks for a fence of a newer incarnation than ours, or of one from a separate
+/* Checks whether somebody else has recovered the group of nodes too. Each recovery gives the group
+ * a new incarnation number, which the group writes into its fences. So this function looks in the
+ * service's targets for a fence whose incarnation is higher than ours, or comes from a separate
  * recovery. If there is such a fence, sets the verdict's `kind` and `why`, and returns true. */
 static bool judge_foreign_fences(const struct clues *clues, struct adoption_verdict *verdict) {
     const struct state *state = clues->state;
@@ -162,12 +163,14 @@ static const struct named_clue *find_trouble(const struct clues *clues) {
     return NULL;
 }
 
-/* Checks whether the members that answer may be the old side of a split replica set, which lacks
- * the newest data. If so, writes the reason to `why` and returns true. There are two cases:
+/* A forced config can split a replica set in two: the members that it leaves out (the "old side")
+ * may keep running, but lack all later writes. Before a recovered group adopts the service, this
+ * function checks whether the members that answer may be that old side. If so, it writes the reason
+ * to `why` and returns true. There are two cases:
  *
  * If the set's fence is newer than the recovered state, a move has happened that this group doesn't
- * know, and that move may have forced a config. If the fence is older than a forced config that the
- * group does know, the members are certainly the old side. */
+ * know of, and that move may have forced a config. If the fence is older than a forced config that
+ * the group does know of, the members are certainly the old side. */
 static bool say_doubt_about_set(const struct clues *clues, char why[CONCERN_TEXT_SIZE]) {
     const struct state *state = clues->state;
     const struct service *s = &state->services[clues->service];
@@ -205,9 +208,10 @@ static void find_doubt(const struct clues *clues, uint32_t remembered,
      * other regions. */
     bool is_confirmed =
         verdict->fitting != clues->allowed && verdict->fitting == region_bit(remembered);
-    /* A service without targets has nothing that could show where it runs, so the group's own state
-     * is trusted instead. The exceptions are a service that a move had left split between two
-     * regions, and a state that was restored from a backup, which may be too old. */
+    /* A service without DNS zones, and without a replica set whose primary Noctua moves, has
+     * nothing that could show where it runs, so the group's own state is trusted instead. That
+     * state isn't trusted if a move had left the service split between two regions, or if the state
+     * was restored from a backup, which may be too old. */
     bool needs_no_clue = clues->count == 0 && !s->before.was_half_moved &&
                          !(awaits && clues->state->recovery.from_backup);
     if (verdict->fitting == 0) {

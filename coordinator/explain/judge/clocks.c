@@ -21,9 +21,10 @@ static const char *offset_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
     return text;
 }
 
-/* Appends a phrase for each node whose clock is off, and returns how many there are. If a majority
- * of the clocks agrees, a clock is compared with that majority. Otherwise no clock is known to be
- * right, so each clock is compared with the leader's. */
+/* Appends a phrase such as "n2's clock is 1h ahead of the others'" for each node whose clock is
+ * wrong, and returns the number of those nodes. If a majority of the clocks agrees, each clock is
+ * compared with that majority. Otherwise no clock is known to be right, so each clock is compared
+ * with the leader's. */
 static uint32_t append_wrong_clocks(const struct facts *facts, const struct clocks *clocks,
                                     char *text, size_t size) {
     char reference[NAME_SIZE + sizeof "'s"] = "the others'";

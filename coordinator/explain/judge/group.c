@@ -80,9 +80,9 @@ struct quorum facts_quorum(const struct facts *facts, uint32_t without) {
     return count_voters(facts, without, facts_node_is_present);
 }
 
-/* This function uses facts_node_is_seen, which on the leader counts a node that has sent a recent
- * report, even if the link to that node is down. A leader whose links are only reconnecting still
- * has its quorum. */
+/* A leader whose links are only reconnecting still has its quorum. So the voters are counted with
+ * facts_node_is_seen, which on the leader accepts any node that has sent a recent report, even if
+ * the link to that node is down. */
 bool facts_is_cut_off(const struct facts *facts) {
     struct quorum quorum = count_voters(facts, NONE_INDEX, facts_node_is_seen);
     return quorum.seen < quorum.need || facts_age_ms(facts) > QUORUM_RECENT_MS;

@@ -100,7 +100,8 @@ static bool judge_peers(const struct facts *facts, uint32_t node, struct node_fi
     return true;
 }
 
-/* Counts how many of the first `before` nodes of the state are in the region. */
+/* Returns how many nodes are in the region, counting only the nodes whose index is below
+ * `before`. */
 static uint32_t count_nodes_in(const struct state *state, const char *region, uint32_t before) {
     uint32_t count = 0;
     for (uint32_t n = 0; n < before; n++) {
@@ -125,9 +126,10 @@ static const char *find_vacant_region(const struct state *state, const char *lik
 
 /* Looks for a mistake in the key `region` that was already in noctuad.yaml at the node's first
  * start. The group has copied such a mistake, so comparing the file with the group's state doesn't
- * find it. There are two signs: the spec doesn't list the node's region, or the group has enough
- * nodes for an automatic failover but they are in too few regions. Neither sign counts if every
- * region of the spec has a node. Returns true, and fills *ret, if it finds a sign. */
+ * find it. There are two signs of a mistake: the spec doesn't list the node's region, or the group
+ * has enough nodes for an automatic failover but they are in too few regions. Neither sign counts
+ * if the spec lists regions and each of them has a node. Returns true, and fills *ret, if it finds
+ * a sign. */
 static bool doubt_region(const struct facts *facts, uint32_t node, struct node_file_trouble *ret) {
     const struct state *state = facts->state;
     const char *region = state->nodes[node].region;
@@ -135,7 +137,9 @@ static bool doubt_region(const struct facts *facts, uint32_t node, struct node_f
     uint32_t region_count = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (state->nodes[n].region[0] == '\0' || node_file_other_region(facts, n) != NULL) {
-            return false; /* the nodes' regions aren't final yet, so don't judge them */
+            /* The group doesn't know the region of node `n` yet, or that node's file names another
+             * region. The regions may still change, so don't judge them. */
+            return false;
         }
         region_count += count_nodes_in(state, state->nodes[n].region, n) == 0;
     }

@@ -46,9 +46,9 @@ const char *open_facts_detail(const struct facts *facts, uint32_t service, const
 
 const char *open_facts_run_detail(const struct facts *facts, const struct run *run,
                                   const struct run_step *step, char room[REASON_SIZE]) {
-    /* The detail of an approval step can't contain another system's secrets, so it needs no
-     * filtering. That step contacts no other system, and its detail names the person who has
-     * answered. */
+    /* The HTTP port may show the `detail` of an approval step unfiltered. Such a step contacts no
+     * other system, so its detail can't contain another system's secrets: it names the person who
+     * has answered the request for approval. */
     bool is_own = step->what.kind == RUN_APPROVE;
     return facts->for_http && !is_own
                ? own_words_of_run(facts->state, run->number, step->detail, room)
@@ -57,8 +57,10 @@ const char *open_facts_run_detail(const struct facts *facts, const struct run *r
 
 /* --- the leader's readings --- */
 
-/* The find_ functions below replace the callbacks of `struct facts`, and get the struct open_facts
- * as their context. Each calls the original callback, and filters the texts in the result. */
+/* In the facts for the public HTTP port, the find_ functions below replace the callbacks of `struct
+ * facts`. Each gets the struct open_facts as its context, calls the original callback, and removes
+ * quotations from other systems from the texts in the result. */
+
 static struct open_facts *open_of(const void *context) {
     return (struct open_facts *)context;
 }

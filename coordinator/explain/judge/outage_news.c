@@ -11,8 +11,8 @@
 #include "explain/words.h"
 
 /* An old answer doesn't prove that an outage has ended. A good answer from `public_url` or a name
- * server counts only if its request was sent after the leader learnt that the active region passes
- * its checks, or at most this long before. */
+ * server counts only if it was requested after the leader learnt that the active region passes its
+ * checks. This is the tolerance of that rule: the request may have been sent this much earlier. */
 #define ANSWER_FRESH_MS 1000
 /* A step that has waited for less than this time isn't reported as having delayed the move. */
 #define HELD_AFTER_MS 2000
@@ -62,7 +62,7 @@ static void note_check(const struct facts *facts, uint32_t service, struct outag
     }
 }
 
-/* --- the error that held the move --- */
+/* --- the error that delayed the move --- */
 
 /* Returns whether this step may be keeping users from being served, so that its error could be
  * recorded in the outage's notes as the cause of a delay. */
@@ -90,9 +90,9 @@ static const char *find_error(const struct facts *facts, const struct service *s
 }
 
 /* Returns for how long step `i` has delayed the move, counted from the end of the steps that it
- * depends on. If the move has stopped, the time keeps running even though the step has ended. A
- * delay below HELD_AFTER_MS counts as 0 for an open step, and as HELD_AFTER_MS for a step that has
- * ended, so that a step that failed quickly is recorded too. */
+ * depends on. The delay normally ends with the step. But if the move itself is no longer under way,
+ * the delay lasts until now. A delay below HELD_AFTER_MS counts as 0 for an open step, and as
+ * HELD_AFTER_MS for a step that has ended, so that a step that failed quickly is recorded too. */
 static uint64_t find_held_ms(const struct facts *facts, const struct execution *execution,
                              uint32_t i) {
     const struct step *step = &execution->steps[i];
@@ -110,8 +110,9 @@ static uint64_t find_held_ms(const struct facts *facts, const struct execution *
 }
 
 /* Stores in *ret the step, with its error, that has delayed the service's last operation the
- * longest. The delay must be over 25% longer than the delay that is already recorded. Otherwise a
- * long wait would cause a new log entry at every call. */
+ * longest. Stores nothing unless that delay is over 25% longer than the delay that the outage's
+ * record already has. Without this margin, a long wait would cause a new log entry at every
+ * call. */
 static void note_hold(const struct facts *facts, const struct service *s,
                       struct outage_notes *ret) {
     const struct execution *execution = &s->execution;
@@ -144,8 +145,8 @@ struct sight {
         SIGHT_SERVED
     } result;
     enum outage_proof proof;
-    /* When the evidence was obtained, on CLOCK_BOOTTIME. It is 0 if the result SIGHT_SERVED rests
-     * only on the records. */
+    /* When the evidence was obtained, on CLOCK_BOOTTIME. It is 0 if the only evidence that users
+     * are served is the zones' DNS records. */
     uint64_t seen_ms;
     char words[REASON_SIZE];
 };
@@ -177,9 +178,10 @@ static struct sight see_served(const struct facts *facts, const struct outage_me
 static struct sight look_at_request(const struct facts *facts, const struct outage_record *outage,
                                     const struct served_facts *served,
                                     const struct outage_memory *memory) {
-    /* If the old region fails only some requests, a successful request may have been answered by
-     * that region. So a success counts only after the move's steps or the name servers have shown
-     * that users are sent to the new region. */
+    /* If the service is moving away from a region that fails only some of its requests, a
+     * successful request for `public_url` may still have been answered by that old region. So a
+     * success counts only after the move's steps or the name servers have shown that users are sent
+     * to the new region. */
     bool may_be_old_region = outage->of_errors && outage->awaits_traffic;
     switch (served->result) {
     case SERVED_YES:
@@ -250,11 +252,12 @@ static struct sight look_as_user(const struct facts *facts, uint32_t service,
     return names_decide ? names : request;
 }
 
-/* Judges whether users are served by the zones' DNS records, which are the weakest evidence.
- * Records that point to another region prove that users aren't served. Otherwise the outage may end
- * as "not verified", but in two cases the leader must wait (SIGHT_PENDING). If the move hasn't
- * managed to change the records (`awaits_traffic`), wait until they are exactly as the spec says.
- * If it is in doubt where they point (`is_doubted`), wait until the leader has read them. */
+/* Uses the zones' DNS records, the weakest evidence, to judge whether users are served. Records
+ * that point to another region than the active one prove that users aren't served. Otherwise the
+ * outage may end as "not verified", but in two cases the leader must wait (SIGHT_PENDING). If the
+ * move hasn't managed to change the records (`awaits_traffic`), the leader waits until they are
+ * exactly as the spec says. If it is in doubt where the records point (`is_doubted`), the leader
+ * waits until it has read them. */
 static struct sight look_at_records(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct outage_record *outage = &facts->state->services[service].outage;
@@ -294,9 +297,9 @@ static void note_users(const struct facts *facts, uint32_t service, struct outag
         }
         return;
     }
-    /* Don't note that users aren't served if that is to be expected: either the move still has to
-     * change the records, or the evidence is from before the time at which the outage could have
-     * ended. */
+    /* Don't add a note "users aren't served" to the outage's record if nobody could expect them to
+     * be served yet. That is so while the move still has to change the DNS records, and if the
+     * evidence is from before the earliest time at which the outage could have ended. */
     bool is_expected = (outage->awaits_traffic && execution_is_moving(&s->execution)) ||
                        sight.seen_ms < memory->since_ms;
     bool is_noted = outage->is_doubted && outage->notes.unserved[0] != '\0' &&

@@ -26,8 +26,9 @@ const struct event *facts_damaged_nodes(const struct facts *facts, uint64_t with
     (void)text_copy(names, size, "");
     for (uint64_t number = state->event_count; (event = past_find_event(state, number)) != NULL;
          number--) {
-        /* Also skip an event whose time is far in the future, which means that a clock was
-         * wrong. */
+        /* Consider only reports of damage from the last `within_ms`. An event whose time lies
+         * `within_ms` or more in the future is skipped too, because it was dated by a wrong
+         * clock. */
         if (event->kind != EVENT_DAMAGED || event->wall_ms + within_ms <= facts->wall_ms ||
             facts->wall_ms + within_ms <= event->wall_ms) {
             continue;

@@ -19,10 +19,10 @@ const struct node *facts_unsure_node(const struct facts *facts, const struct run
     return is_over ? NULL : run_silent_node(facts->state, run);
 }
 
-/* Returns the end of a warning about a node that can't start the program in the command line
- * `command`. That is the cause which the node's `report` lists for the program. A program without a
- * listed cause is missing, so the result is then advice to install it. But if the report's list is
- * full, the cause may have been left out, and the result names both possibilities. */
+/* Returns why a node can't start the program in the command line `command`, worded as the end of a
+ * warning. The node's `report` has a list of faulty programs, each with a cause. A program that
+ * isn't in that list is missing, so the result is then advice to install it. But if the list is
+ * full, the program may have been left out, and the result names both possibilities. */
 static const char *find_cause(const struct report *report, const char *command) {
     char text[URL_SIZE];
     char *words[URL_SIZE / 2];

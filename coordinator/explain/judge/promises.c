@@ -30,9 +30,10 @@
 
 static const struct {
     const char *word; /* in JSON output */
-    /* The words that follow "plus the time for" if this part's time is unknown. They are NULL for a
-     * part whose time is unknown only when a move is stuck in that part. promise_of_move gives no
-     * estimate for such a move. */
+    /* If the time for this part of a move is unknown, the estimate reads "about 53s, plus the time
+     * for", followed by these words. They are NULL for a part, such as the promotion, whose time is
+     * unknown only when a move is stuck there; promise_of_move gives no estimate for a stuck
+     * move. */
     const char *on_top;
 } parts[PART_COUNT] = {
     [PART_DETECTION] = {"detection", NULL},
@@ -98,7 +99,9 @@ struct starts {
 static struct starts measure_starts(const struct state *state, uint32_t service) {
     struct starts starts = {0};
     uint64_t decided_wall_ms = 0;
-    const struct event *raise = NULL; /* the early scale-up during the current suspicion, if any */
+    /* The event in which Noctua scaled up a standby ahead of a possible failover, during the
+     * current suspicion that the active region is down. It is NULL if there was no such event. */
+    const struct event *raise = NULL;
     bool have_started = false;
     uint64_t first = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX + 1 : 1;
     for (uint64_t n = first; n <= state->event_count; n++) {
@@ -175,8 +178,8 @@ static bool waits_for_debts(const struct service *s) {
 }
 
 /* Returns whether the TTL of a record in one of the zones differs from the TTL in the spec.
- * Resolvers cache the old address for the actual TTL, so the spec's value then gives no
- * estimate. */
+ * Resolvers cache the old address for the record's actual TTL, so the spec's TTL then doesn't tell
+ * when users will get the new address. */
 static bool has_other_ttl(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     bool has = false;
@@ -210,8 +213,9 @@ static struct promise_times times_of_state(const struct facts *facts, uint32_t s
     bool by_latch = s->armed && spec_has_latch(spec) && to == spec->latch.region;
     struct promise_times times =
         promise_times_of_spec(spec, steady_confirm_ms(state, service), by_latch);
-    /* A region's lease (its time-limited right to write) that was granted under an earlier spec may
-     * be longer than this spec allows. */
+    /* A move must wait until the old region's lease (its time-limited right to write) has expired.
+     * A lease that was granted under an earlier spec may last longer than the current spec allows,
+     * so add the difference. */
     times.ms[PART_LEASE] += elapsed_ms(spec->policy.lease_ms, s->longest_lease_ms);
     times.ms[PART_DEBTS] = waits_for_debts(s) ? PROMISE_UNKNOWN : 0;
     times.ms[PART_COPIES] = copies_ms(facts, service, to, kind);
@@ -257,8 +261,9 @@ struct promise promise_of_failover(const struct facts *facts, uint32_t service, 
     return promise_add_up(&times);
 }
 
-/* Returns the estimated time of each part of a move that has been decided. `kinds` has a bit for
- * each kind of step that the move still has to take. */
+/* Returns the estimated time of each part (promotion, DNS change and so on) of a move that no
+ * longer waits for a decision. `kinds` has a bit for each kind of step that the move still has to
+ * take. */
 static struct promise_times times_of_steps(const struct facts *facts, uint32_t service, uint32_t to,
                                            enum execution_kind kind, uint32_t kinds) {
     struct promise_times times = times_of_state(facts, service, to, kind);
@@ -291,14 +296,15 @@ bool promise_of_plan(const struct facts *facts, const struct move_preview *previ
 
 /* --- during a move --- */
 
-/* Returns the time since the step could have started, or 0 while it waits for another step. */
+/* Returns how much time the step of the open move has used so far, counted from the moment at which
+ * it could have started. Returns 0 while the step still waits for another step. */
 static uint64_t step_spent_ms(const struct facts *facts, uint32_t service,
                               const struct step *step) {
     const struct execution *execution = &facts->state->services[service].execution;
     bool waits_for_copies = still_waits_for_copies(facts->state, service);
-    /* The leader may deliberately hold back a step of the cut-over, which takes the service from
-     * the old region (see core/rule.h). That delay isn't the step's own time, so count from when
-     * the step started. */
+    /* The leader may deliberately hold back the steps that take the service from the old region
+     * (the cut-over; see core/rule.h). Such a delay doesn't mean that the step is slow, so count
+     * its time only from its actual start. */
     bool was_ruled = execution->is_ruled && step_kinds[step->kind].move_stage == MOVE_CUTS_OVER;
     uint64_t since_wall_ms =
         larger(execution->start_wall_ms, was_ruled ? step->started_wall_ms : 0);
@@ -347,9 +353,10 @@ static uint64_t change_left_ms(const struct facts *facts, uint32_t service, cons
     return is_in_time ? expected_ms : PROMISE_UNKNOWN;
 }
 
-/* Sets the parts PART_SERVER, PART_DNS and PART_TTL in `times` to their remaining times in the open
- * move. In a Route 53 zone, either the changed records or the latch can send users to the new
- * region, so the faster of the two counts. */
+/* Stores in `times` how much longer the open move must wait for a zone's primary name server to
+ * return (PART_SERVER), for the change to reach all name servers (PART_DNS), and for resolvers'
+ * caches to expire (PART_TTL). In a Route 53 zone, either the changed records or the latch can send
+ * users to the new region, so the faster of the two counts. */
 static void count_down_dns(const struct facts *facts, uint32_t service,
                            struct promise_times *times) {
     const struct service *s = &facts->state->services[service];
@@ -410,8 +417,9 @@ bool promise_of_move(const struct facts *facts, uint32_t service, struct promise
     struct promise_times times =
         times_of_steps(facts, service, execution->to, execution->kind, kinds);
     for (unsigned part = 0; part <= PART_SWITCH; part++) {
-        /* copies_ms has already subtracted the time since the scale-up was requested, so don't
-         * subtract the elapsed time from PART_COPIES again. */
+        /* Reduce the estimate for each part of the move by the time already spent on that part. The
+         * wait for copies (pods, tasks or instances) to start is the exception, because copies_ms
+         * has already subtracted the time since the scale-up was requested. */
         bool is_counted = part == PART_COPIES && times.ms[part] > 0;
         if (!is_counted && (times.ms[part] > 0 || spent_ms[part] > GRACE_MS)) {
             times.ms[part] = left_ms(times.ms[part], spent_ms[part]);
@@ -431,8 +439,9 @@ bool promise_of_move(const struct facts *facts, uint32_t service, struct promise
 /* --- after a move --- */
 
 /* Returns for how much longer resolvers may keep the address from before the service's last move.
- * Returns 0 unless that move has changed the records of all zones. This counts with the spec's TTL,
- * because a step that has ended no longer holds the records as they were before it. */
+ * Returns 0 unless that move has changed the records of all zones. The calculation uses the spec's
+ * TTL, because the old records, with their actual TTL, are no longer stored once the step that
+ * replaced them has ended. */
 static uint64_t cached_ms(const struct facts *facts, uint32_t service) {
     const struct execution *execution = &facts->state->services[service].execution;
     uint64_t changed_wall_ms = 0;

@@ -70,8 +70,9 @@ static const char *find_login_trouble(const struct facts *facts, uint32_t node, 
         if (mongo_trouble_is_login(trouble)) {
             uint32_t fault = report->login_faults[service];
             if (fault == LOGIN_FAULT_NONE && text_equal(trouble, "key_encrypted")) {
-                /* Below feature level 4, a node's report lacks `login_faults`. Only the member's
-                 * `trouble` then shows that the key file is encrypted. */
+                /* A node in a group below feature level 4 doesn't report `login_faults`. If that
+                 * node can't log in because its TLS key file is encrypted, only the member's
+                 * `trouble` says so. */
                 fault = LOGIN_FAULT_NO_PASSPHRASE;
             }
             return login_faults[fault < LOGIN_FAULT_COUNT ? fault : LOGIN_FAULT_NONE];
@@ -118,8 +119,9 @@ bool set_has_left_out(const struct mongo_facts *set, const char *host) {
 
 bool set_would_impose(const struct left_out *left_out, const struct mongo_view *view) {
     if (view->primary == NONE_INDEX) {
-        /* If a member that a forced config left out returns, the danger is that the replica set
-         * rolls back writes. A set without a primary accepts no writes, so report no danger. */
+        /* This function warns that a member which a forced config left out could return with its
+         * old config, and make the replica set roll back writes. A set without a primary accepts no
+         * writes, so report no danger. */
         return false;
     }
     const struct mongo_member *primary = &view->facts.members[view->primary];
@@ -173,10 +175,10 @@ struct failing_writes facts_failing_writes(const struct facts *facts, uint32_t s
             failing = (struct failing_writes){failing.node_count + 1, trouble};
         }
     }
-    /* Report the failures only if no node's test write (`write_check`) has succeeded lately. A
-     * healthy node makes a test write at least once in the time `round_ms`. Its report of the
-     * success may take another REPORT_INTERVAL_MS. So the last success must be older than the sum
-     * of both times. */
+    /* Report the failed test writes (`write_check`) only if no node's test write has succeeded
+     * lately. A healthy node makes a test write at least once every `round_ms`, and its report of
+     * the success may take another REPORT_INTERVAL_MS to arrive. So "lately" means within the sum
+     * of these two times. */
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     uint64_t round_ms = (uint64_t)MONGO_CANARY_MS + mongo->interval_ms + mongo->timeout_ms;
     return view->facts.write_age_ms > round_ms + REPORT_INTERVAL_MS

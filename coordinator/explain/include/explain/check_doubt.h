@@ -12,8 +12,8 @@ enum check_doubt_kind {
     DOUBT_CDN,         /* a cache or a CDN answered without asking the region */
     DOUBT_BALANCER,    /* a load balancer or a web server made the answer itself */
     DOUBT_REDIRECT,
-    /* The check's key `expect` accepts an error status that a proxy sends when the application is
-     * down. */
+    /* The check's key `expect` accepts an HTTP error status that a proxy sends when the application
+     * behind it is down, so the check could pass without the application. */
     DOUBT_ERROR_STATUS,
     DOUBT_UNHEALTHY,  /* the JSON body says that the application is unhealthy */
     DOUBT_PAGE,       /* an HTML page whose content the check doesn't test */

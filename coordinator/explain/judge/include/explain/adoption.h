@@ -15,20 +15,20 @@ struct adoption_verdict {
     enum {
         ADOPTION_CLEAR,
         ADOPTION_UNCLEAR, /* the targets show no clear region, so a person must name one */
-        /* A target has a fence that was written by a stranger: another group with this group's
-         * name, such as one from a second recovery. A person may choose to adopt the service
-         * anyway. */
+        /* A target has a fence that another group with this group's name has written, for example
+         * because somebody recovered the group a second time. A person may choose to adopt the
+         * service anyway. */
         ADOPTION_OF_STRANGER,
         /* A target has the fence of a newer incarnation of the group, which a later recovery has
          * created. This group must not replace that fence. */
         ADOPTION_OVERTAKEN,
     } kind;
     uint32_t fitting; /* the regions that agree with all readings of the targets, as bits */
-    /* The region in which to adopt the service. Unless `kind` is ADOPTION_CLEAR, it is only a
-     * suggestion. */
+    /* The region in which to adopt the service. If Noctua can't decide by itself (`kind` isn't
+     * ADOPTION_CLEAR), this region is only a suggestion. */
     uint32_t region;
-    /* What each source shows about the service's region, as text, such as "records: us-west-2;
-     * primary: us-west-2". */
+    /* A text that lists which region the DNS records, the name servers, the latch and the replica
+     * set each point to, such as "records: us-west-2; primary: us-west-2". */
     char found[CONCERN_TEXT_SIZE];
     /* Unless `kind` is ADOPTION_CLEAR, `why` says why Noctua can't decide by itself, and `command`
      * is the command with which a person can decide. `command` is "" if there is no such

@@ -16,8 +16,8 @@ json_t *document_worst_check(const struct facts *facts, uint32_t service, uint32
 
 /* Appends a sentence for each check that some node can't carry out, for example because a file is
  * missing, a login fails, or the answer is unreadable. The sentence says which nodes are affected,
- * why, and what to do. If `with_set` is true, the check `mongo`, which tests the replica set, is
- * included. */
+ * why, and what to do. The check `mongo`, which tests the replica set, is included only if
+ * `with_set` is true. */
 void document_append_unmade_checks(const struct facts *facts, uint32_t service, bool with_set,
                                    json_t *sentences);
 
@@ -27,8 +27,10 @@ void document_append_unmade_checks(const struct facts *facts, uint32_t service, 
 const struct report_opinion *facts_worst_opinion(const struct facts *facts, uint32_t service,
                                                  uint32_t region);
 
-/* Returns whether the node has an opinion about the service's health in the region, or is running
- * the probes that will give it an opinion. */
+/* Returns whether `node` has an opinion about the service's health in the region, or is running the
+ * probes that will give it an opinion. The result is always false for a node that this node doesn't
+ * hear from. For a short time after a new spec was committed, it is true for every other node,
+ * because the nodes may not have finished their first probes. */
 bool facts_node_is_probing(const struct facts *facts, uint32_t node, uint32_t service,
                            uint32_t region);
 /* Returns whether some node's opinion of the region's health isn't in the Raft log yet, but will

@@ -34,8 +34,9 @@ json_t *document_capacities(const struct facts *facts, uint32_t service);
  * capacity in one region, such as "would serve with 3 of today's 12". */
 struct copies_line {
     json_t *value;
-    /* The number of copies (pods, tasks or instances) that a move wants, as text. `noctuactl ready`
-     * shows it as the line's limit. */
+    /* The number of copies (pods, tasks or instances) that a move wants in its destination, as
+     * text. `noctuactl ready` shows this number as the limit with which the region's copies are
+     * compared. */
     char limit[16];
     /* True if the leader could read how many copies (pods, tasks or instances) the region runs, and
      * found no obstacle to scaling the region up. */

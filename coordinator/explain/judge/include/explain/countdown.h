@@ -25,9 +25,9 @@ struct countdown {
     uint64_t soonest_ms, latest_ms;
 };
 
-/* Stores in *ret what Noctua will do about the outage, and how soon. Returns false if something
- * blocks the failover, so that there is no countdown. Call outage_say_why to learn what blocks
- * it. */
+/* Stores in *ret what Noctua will do about the outage (fail over, or ask for approval), and how
+ * soon. Returns false if something blocks the failover, so that there is no countdown. In that
+ * case, outage_say_why describes the obstacle. */
 bool countdown_of_outage(const struct facts *facts, const struct outage *outage,
                          struct countdown *ret);
 /* Like countdown_of_outage, but also returns false if the service has no outage. */
@@ -37,7 +37,8 @@ bool countdown_of_service(const struct facts *facts, uint32_t service, struct co
  * "in 20s to 35s", the lower end. Returns UINT64_MAX if the time is unknown, or if the failover
  * only waits for approval. */
 uint64_t countdown_shown_ms(const struct countdown *countdown);
-/* Appends "in 20s", "in 20s to 35s", "within 15s" or "once that is confirmed". */
+/* Appends when the failover will begin, or when Noctua will ask for approval: "in 20s", "in 20s to
+ * 35s" or "within 15s". If the time is unknown, appends "once that is confirmed". */
 void countdown_say_when(const struct countdown *countdown, char text[CONCERN_TEXT_SIZE]);
 /* Appends what will happen to the service and when, such as "moves to us-west-2 in 20s". */
 void countdown_say(const struct state *state, const struct countdown *countdown,

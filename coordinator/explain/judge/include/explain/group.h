@@ -12,8 +12,9 @@
 const struct policy_input *facts_policy_input(const struct facts *facts,
                                               struct policy_input *own_input);
 
-/* Returns whether this node hears from `node`. On the leader, that means that it has a recent
- * report from `node`. On other nodes, it means that the link to `node` is up. */
+/* Returns whether this node hears from `node`. The leader hears from a node if it has a recent
+ * report from that node. Any other node hears from a node if the link between the two is up. The
+ * result is always true if `node` is this node itself. */
 bool facts_node_is_seen(const struct facts *facts, uint32_t node);
 /* Returns whether `node` should be shown to people as running. This is stricter than
  * facts_node_is_seen: the link to `node` must also be up, because a node's last report still counts
@@ -33,8 +34,9 @@ struct quorum facts_quorum(const struct facts *facts, uint32_t without);
 /* Returns whether, as far as this node knows, the group has no quorum and so can't decide anything.
  * The state that this node shows is then out of date, or soon will be. */
 bool facts_lacks_quorum(const struct facts *facts);
-/* Like facts_lacks_quorum, but returns false during an ordinary election of a leader. An election
- * is short, so an operator's command simply waits for its end. */
+/* Returns whether this node hears from fewer voters than a quorum needs, or has had no recent
+ * contact with a quorum. Unlike facts_lacks_quorum, it returns false during an ordinary election of
+ * a leader, because an election is short and an operator's command can simply wait for its end. */
 bool facts_is_cut_off(const struct facts *facts);
 /* Returns the last report of `node`, or NULL if this node has none or it has expired. */
 const struct report *facts_node_report(const struct facts *facts, uint32_t node);
@@ -49,10 +51,10 @@ const struct report *facts_current_report(const struct facts *facts, uint32_t no
 struct target_facts facts_read_target(const struct facts *facts, uint32_t service,
                                       const char *zone);
 
-/* Returns whether `status` should show the service as "moving". That is normally so whenever the
- * service has an open operation. One exception is when the active region is suspected of being
- * down, and an automatic failover would be allowed to replace that operation. The other is an
- * adoption that has taken effect, and stays open only to write its fences to the targets. */
+/* Returns whether `status` should show the service as "moving". A service with an open operation is
+ * shown as moving, except in two cases. In the first, the active region is suspected of being down,
+ * and an automatic failover would be allowed to replace the operation. In the second, the operation
+ * is an adoption that has taken effect, and stays open only to write its fences to the targets. */
 bool service_is_shown_moving(const struct service *service);
 
 /* Returns how much of the confirm window (the wait between suspecting a region and failing over)
@@ -62,8 +64,10 @@ uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service);
 
 enum clock_trouble {
     CLOCKS_FINE,
-    CLOCKS_WRONG, /* a majority of the clocks agrees, but some clocks differ from it */
-    CLOCKS_DIFFER /* no majority agrees, so nothing moves automatically */
+    /* A majority of the nodes' clocks agrees, but at least one clock differs from that majority. */
+    CLOCKS_WRONG,
+    /* No majority of the nodes' clocks agrees on the time, so no service moves automatically. */
+    CLOCKS_DIFFER
 };
 /* Writes what a person must know about the nodes' clocks, such as "n2's clock is 1h ahead of the
  * others': fix its NTP". Writes "" if the clocks are fine or this node doesn't lead. */

@@ -22,18 +22,21 @@ struct node_file_trouble {
  * report from that node. */
 const char *node_file_other_region(const struct facts *facts, uint32_t node);
 
-/* Returns the index of a node from which this node doesn't hear, or NONE_INDEX if it hears from
- * all. A person may make the group take over corrected regions from the nodes' noctuad.yaml files
- * only while all nodes are heard, because a silent node's file may have been corrected too. */
+/* Returns the index of a node from which this node doesn't hear, or NONE_INDEX if it hears from all
+ * nodes. A person who has corrected `region` in the nodes' noctuad.yaml files can make the group
+ * accept the new regions, but only while no node is silent, because a silent node's file may have
+ * been corrected too. */
 uint32_t node_file_find_unheard(const struct facts *facts);
 
 /* Checks the node's noctuad.yaml against the group's state. If there is a problem, describes the
  * first problem in *ret and returns true. */
 bool node_file_judge(const struct facts *facts, uint32_t node, struct node_file_trouble *ret);
 
-/* Like node_file_judge, but for callers that list the problems of all nodes. To avoid duplicates,
- * it skips a problem that an earlier node has with the same text. If that leaves no problem, it
- * reports whether the link between `node` and this node was refused by either side. */
+/* Checks the node's noctuad.yaml like node_file_judge, but for callers that list the problems of
+ * all nodes. To avoid duplicates, it skips a problem if a node with a lower index has a problem
+ * with the same text. If no problem remains, but the link between `node` and this node was refused
+ * by either side, it describes that refusal in *ret instead. Returns whether it has found anything
+ * to list. */
 bool node_file_judge_for_list(const struct facts *facts, uint32_t node,
                               struct node_file_trouble *ret);
 

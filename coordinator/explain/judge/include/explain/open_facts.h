@@ -36,19 +36,22 @@ void open_facts_finish(struct open_facts *open);
 #define DETAIL_OF_RUN(facts, run, step)                                                            \
     open_facts_run_detail((facts), (run), (step), (char[REASON_SIZE]){""})
 
-/* The functions behind DETAIL_OF and DETAIL_OF_RUN. `room` is the buffer for the filtered text. */
+/* Each returns a step's `detail`, without quotations from other systems if the facts are for the
+ * HTTP port. Call them through DETAIL_OF and DETAIL_OF_RUN, which supply `room`, the buffer for the
+ * filtered text. */
 const char *open_facts_detail(const struct facts *facts, uint32_t service, const struct step *step,
                               char room[REASON_SIZE]);
 const char *open_facts_run_detail(const struct facts *facts, const struct run *run,
                                   const struct run_step *step, char room[REASON_SIZE]);
 
-/* Filters a message about the runbook's run with this number, so that the HTTP port may show it
- * (see own_words). If text is withheld, the result tells the reader to run `noctuactl runs`. */
+/* Returns the part of `message` that the public HTTP port may show, which excludes quotations from
+ * other systems (see own_words). The message is about the runbook's run with this number. If text
+ * is withheld, the result tells the reader to run `noctuactl runs`. */
 const char *own_words_of_run(const struct state *state, uint64_t number, const char *message,
                              char ret_text[REASON_SIZE]);
-/* Filters a message about a step of the service's operation with this epoch, so that the HTTP port
- * may show it (see own_words). If text is withheld, the result tells the reader to run `noctuactl
- * history`. */
+/* Returns the part of `message` that the public HTTP port may show, which excludes quotations from
+ * other systems (see own_words). The message is about a step of the service's operation with this
+ * epoch. If text is withheld, the result tells the reader to run `noctuactl history`. */
 const char *own_words_of_step(const struct state *state, const char *service, uint64_t epoch,
                               const char *message, char ret_text[REASON_SIZE]);
 

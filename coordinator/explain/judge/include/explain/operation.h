@@ -19,7 +19,8 @@ bool operation_say_trouble(const struct facts *facts, uint32_t service, uint32_t
  * "; step dns waits: AccessDenied". */
 void operation_say_wait(const struct facts *facts, uint32_t service, char text[CONCERN_TEXT_SIZE]);
 
-/* Appends "adoption of shop is under way", followed by the words of operation_say_wait. */
+/* Appends a phrase about the service's open operation, such as "adoption of shop is under way". If
+ * a step is waiting for a known reason, adds that reason (see operation_say_wait). */
 void operation_say_under_way(const struct facts *facts, uint32_t service,
                              char text[CONCERN_TEXT_SIZE]);
 

@@ -24,9 +24,11 @@ struct outage_memory {
      * outage_record, and `since_ms` is when this leader first saw that value. */
     uint64_t may_end_wall_ms, since_ms;
     /* When the leader last had evidence that users weren't served, or `since_ms` if that is later.
-     * The wait of OUTAGE_PROOF_WITHIN_MS starts at this time. */
+     * From this time, the leader waits up to OUTAGE_PROOF_WITHIN_MS for a usable result from
+     * `public_url` or the name servers. */
     uint64_t answered_ms;
-    /* Since when the name servers have been answering with the active region; 0 if they aren't. */
+    /* The time since which the name servers' answers have pointed to the active region. It is 0 if
+     * they don't point there now. */
     uint64_t right_ms;
     /* When this leader last proposed a log entry that says why users aren't served. */
     uint64_t noted_ms;

@@ -1,5 +1,5 @@
-/* Looks up recent moves and events. The state keeps only the newest of each, in two ring
- * buffers. */
+/* Looks up recent moves and events. The state has a ring buffer for moves and another for events,
+ * so older entries are no longer available. */
 #ifndef EXPLAIN_PAST_H
 #define EXPLAIN_PAST_H
 

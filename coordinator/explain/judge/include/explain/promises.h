@@ -23,11 +23,11 @@ struct promise promise_of_failover(const struct facts *facts, uint32_t service, 
 bool promise_of_plan(const struct facts *facts, const struct move_preview *preview,
                      struct promise *ret);
 
-/* Estimates the remaining time of the service's open move, and stores it in *ret. Returns false if
- * there is no estimate: no move is open; the move is paused, held back, stopped or being cancelled;
- * the group has no quorum; a step is overdue; or no time remains. If the copies (pods, tasks or
- * instances) take longer to start than expected, there is still an estimate, which lists their
- * start as a part of unknown length. */
+/* Estimates the time from now until users are served by the destination of the service's open move,
+ * and stores it in *ret. Returns false if there is no estimate: no move is open; the move is
+ * paused, held back, stopped or being cancelled; the group has no quorum; a step is overdue; or no
+ * time remains. If the copies (pods, tasks or instances) take longer to start than expected, there
+ * is still an estimate, which marks the time for their start as unknown. */
 bool promise_of_move(const struct facts *facts, uint32_t service, struct promise *ret);
 
 /* Returns a sentence that says for how much longer resolvers may keep the addresses from before the
@@ -39,8 +39,9 @@ json_t *promise_of_caches(const struct facts *facts);
 void promise_say(const struct promise *promise, char text[CONCERN_TEXT_SIZE]);
 
 /* Returns the estimated time until users are served, as the JSON object {in_ms, text, parts [{part,
- * ms}], on_top [part]}. `in_ms` is the sum of `parts`. `on_top` lists the parts whose time is
- * unknown, and so isn't in the sum. `text` is what promise_say writes. */
+ * ms}], on_top [part]}. A part is one stage of that time, such as the detection of the failure or
+ * the DNS change. `in_ms` is the sum of `parts`. `on_top` lists the parts whose time is unknown,
+ * and so isn't in the sum. `text` is what promise_say writes. */
 json_t *promise_document(const struct promise *promise);
 
 #endif

@@ -7,8 +7,9 @@
 #include "explain/concern.h"
 #include "explain/facts.h"
 
-/* Returns the JSON object {result, text, age_ms}. Returns NULL if the service has no `public_url`,
- * and on a node that doesn't lead. */
+/* Returns the result of the leader's last request for the service's `public_url`, as the JSON
+ * object {result, text, age_ms}. Returns NULL if the service has no `public_url`, or if this node
+ * isn't the leader. */
 json_t *served_document(const struct facts *facts, uint32_t service);
 
 /* Detects the concern NOT SERVED (see concerns/rows.h): the request for `public_url` fails,

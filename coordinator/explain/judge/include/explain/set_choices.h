@@ -34,9 +34,9 @@ uint32_t document_members_by_region(const struct state *state, const struct mong
  * each region a command to paste, and the writes that may be lost. Otherwise returns false, and
  * appends nothing.
  *
- * A set that has lost its majority always keeps the service from moving. A second obstacle is only
- * considered if `is_calm` is false, which means that a move is wanted now: the destination of
- * `move` has no member that is up to date enough to be promoted. */
+ * A set that has lost its majority always counts as an obstacle. If a move is wanted now (`is_calm`
+ * is false), the set also counts as an obstacle when the destination of `move` has no member that
+ * is up to date enough to be promoted. */
 bool document_append_set_choices(const struct facts *facts, const struct move_preview *move,
                                  bool is_calm, json_t *choices);
 
@@ -53,8 +53,8 @@ bool document_append_old_side_choices(const struct facts *facts, uint32_t servic
 bool document_append_choices_after_force(const struct facts *facts, uint32_t service,
                                          json_t *choices);
 
-/* Appends to `choices` what a person can do while the group has no quorum. Every command that
- * changes something would be refused then. */
+/* Appends to `choices` what a person can do while the group of nodes has no quorum, and therefore
+ * refuses every noctuactl command that would change something. */
 void document_append_choices_without_quorum(const struct facts *facts, uint32_t service,
                                             json_t *choices);
 
