@@ -20,8 +20,8 @@
 #define TIMEOUT_MS 10000
 #define REDIRECT_MAX 5
 #define BODY_MAX_BYTES ((size_t)64 * 1024)
-/* If one working address is enough, the request gives up after it has failed to connect to this
- * many addresses. */
+/* A host may have several addresses. If only one of them has to work, a request tries the next
+ * address when it can't connect, but tries at most this many. */
 #define ANY_ADDRESS_MAX 2
 #define ADDRESS_SIZE (INET6_ADDRSTRLEN + 2) /* with brackets */
 #define PATH_SIZE 1024
@@ -44,7 +44,7 @@ struct url_request {
     /* The state of the current attempt. */
     enum url_family family;
     bool needs_every_address;
-    uint16_t position; /* the index of `address` among the lines of the destination */
+    uint16_t position; /* the line of destinations[family] that holds `address`, counted from 0 */
     char address[ADDRESS_SIZE];
     uint32_t redirect_count;
 };
@@ -232,8 +232,9 @@ static void try_family(struct url_request *request, enum url_family family) {
         request->needs_every_address = request->effort != URL_ANY_ADDRESS;
         call(request, request->url.url);
     } else if (destination[0] == '\0' || is_address(destination)) {
-        /* Skip this address family (IPv4 or IPv6). `destination` can be an address of the other
-         * family if the URL's host is an IP address. */
+        /* There is nothing to connect to in this address family (IPv4 or IPv6), so skip the family.
+         * `destination` is either empty or an address of the other family, which happens if the
+         * URL's host is an IP address. */
         end_family(request, (struct url_finding){.outcome = URL_NOT_TRIED});
     } else {
         request->query = name_query_resolve(

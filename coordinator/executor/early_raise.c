@@ -19,10 +19,12 @@
  * AGAIN_LONGEST_MS. */
 #define AGAIN_FIRST_MS 1000
 #define AGAIN_LONGEST_MS 30000
-/* A request is dropped if the driver can't send it within this time. */
+/* If the driver can't send a request to scale up within this time, the attempt fails, and is
+ * retried later. */
 #define SEND_WITHIN_MS 5000
-/* The limit on concurrent requests. Moves share the same HTTP clients, so requests that hang on an
- * unresponsive API must leave most of a client's HTTP_CLIENT_CALL_MAX calls free. */
+/* The most requests to scale up that may be under way at once. Moves use the same HTTP clients, and
+ * each client runs at most HTTP_CLIENT_CALL_MAX calls at once. Most of those must stay available
+ * for moves, even if these requests hang on an unresponsive API. */
 #define UNDER_WAY_MAX 64
 
 /* The leader's record of its attempts to scale up one capacity (a workload such as an ECS service)
@@ -37,11 +39,12 @@ struct request {
     uint32_t capacity, region;
     char service[NAME_SIZE];
     char trouble[256]; /* why the last request failed; "" if it didn't */
-    uint64_t pause_ms; /* the pause after the last failure */
-    uint64_t due_ms;   /* when to send next; UINT64_MAX once the platform has accepted */
+    uint64_t pause_ms; /* the delay between the last failure and the retry */
+    uint64_t due_ms;   /* when to try next; UINT64_MAX once the request has been accepted */
     bool is_busy;
-    /* Set by the current pass of send_due_requests if scaling up early is still allowed.
-     * drop_unwanted clears the flag. */
+    /* True if this workload should still be scaled up in this region. Each call of
+     * send_due_requests sets the flag anew. drop_unwanted then frees the idle requests without the
+     * flag, and clears it in the others. */
     bool is_wanted;
 };
 
@@ -124,7 +127,9 @@ static void send_if_due(struct early_raiser *raiser, uint32_t service, uint32_t 
                  request);
 }
 
-/* Frees the requests that are neither under way nor marked as wanted, and clears the marks. */
+/* Frees the records of requests to scale up that are no longer needed: those that aren't under way,
+ * and whose `is_wanted` send_due_requests hasn't just set. Clears `is_wanted` in the remaining
+ * records. */
 static void drop_unwanted(struct poller *poller) {
     struct request **link = &((struct early_raiser *)poller)->requests;
     while (*link != NULL) {

@@ -11,8 +11,9 @@
  * node may not know that yet. */
 #define START_WITHIN_MS 10000
 
-/* Fills in the report about a program for which this node's disk has no record. Either the program
- * never began, or its record was lost. The report says that the program hasn't begun only if a lost
+/* A node keeps a record on its disk of each runbook program that it starts. This function fills in
+ * the node's report to the leader about a program that has no such record. Either the program never
+ * began, or its record was lost. The report says that the program hasn't begun only if a lost
  * record can be ruled out. Otherwise it says that the outcome is unknown.
  *
  * The caller sets `is_untried` if this noctuad process hasn't started the program, and never
@@ -46,11 +47,12 @@ static enum error_code launch_program(const struct errands *errands, const struc
                                             : program_start(&request, error);
 }
 
-/* Starts the program, unless it is too late for that.
+/* Starts a runbook's program, unless the main loop has withdrawn the start, or the leader started
+ * the program's step more than START_WITHIN_MS ago.
  *
- * If this call doesn't start the program, it reads the program's record on the disk, to learn
- * whether the program began earlier. If that read fails too, errand->news is left unchanged, so the
- * next call of local_programs_run tries again. */
+ * If this call doesn't start the program, it reads the program's status file (its "record"), to
+ * learn whether the program began earlier. If that file can't be read, errand->news is left
+ * unchanged, so the next call of local_programs_run tries again. */
 static void start_program(const struct errands *errands, struct errand *errand) {
     const struct run_step *step = &errand->step;
     struct program_news *news = &errand->news;
@@ -95,14 +97,15 @@ static void write_detail(const struct errands *errands, const char *command,
                      text_make_line(text_clean(fault.message)));
 }
 
-/* Reads the program's record from the disk, and updates what this node reports about the program
- * (errand->news.said). */
+/* Reads the status file (the "record") of a runbook's program from the disk, and updates what this
+ * node reports to the leader about the program (errand->news.said). */
 static void read_record(const struct errands *errands, struct errand *errand) {
     struct report_program *said = &errand->news.said;
     struct program_report report;
     struct error error;
     if (program_look(errands->config->data, errand->id, &report, &error) != ERROR_OK) {
-        /* The record can't be read, so report the error and leave the reported phase unchanged. */
+        /* The program's status file can't be read. Report the error, but leave the reported phase
+         * of the program's step unchanged. */
         (void)TEXT_COPY(said->detail, error.message);
         return;
     }
@@ -119,9 +122,9 @@ static void read_record(const struct errands *errands, struct errand *errand) {
 }
 
 /* Checks whether an abandoned program (one whose runbook step has been given up) still runs. If so,
- * tells the program again to stop. Otherwise reports it as over, with the phase RUN_STEP_UNKNOWN. A
- * program whose record can't be read also counts as over, so that a failing disk can't delay the
- * runbook's next run. */
+ * tells the program again to stop. Otherwise reports that the program has ended, by setting the
+ * phase RUN_STEP_UNKNOWN. A program whose status file can't be read also counts as ended, so that a
+ * failing disk can't delay the runbook's next run. */
 static void await_program(const struct errands *errands, struct errand *errand) {
     struct program_report seen;
     if (program_look(errands->config->data, errand->id, &seen, NULL) == ERROR_OK &&

@@ -22,14 +22,16 @@ struct errand {
     STAILQ_ENTRY(errand) link;
     enum errand_kind kind;
     char id[EID_SIZE];
-    /* The worker thread updates `news`, and the main loop then copies it to *news_place. For
-     * ERRAND_STOP, `news_place` is NULL. */
+    /* `news` is what this node knows about the program, such as whether it has ended. The worker
+     * thread updates `news`, and the main loop then copies it to *news_place. For ERRAND_STOP,
+     * `news_place` is NULL. */
     struct program_news news, *news_place;
 
     /* For ERRAND_START and ERRAND_LOOK: */
     struct run_step step;
     char command[RUN_TEXT_SIZE];
-    /* For ERRAND_START, as in struct program_request: */
+    /* For ERRAND_START only: the service and the move for which the program runs. The fields are
+     * passed on in struct program_request. */
     char service[NAME_SIZE], from[NAME_SIZE], to[NAME_SIZE];
     const char *move_kind; /* a static string, so it needn't be copied */
     uint64_t epoch;
@@ -39,12 +41,14 @@ struct errand {
 
 struct errands {
     STAILQ_HEAD(, errand) list;
-    /* The worker thread may read only those settings that a reload of the configuration never
-     * changes. */
+    /* The node's configuration, which the main loop may reload at any time. So the worker thread
+     * may read only those settings that a reload never changes. */
     const struct node_config *config;
     const struct clock *clock;
     uint64_t boot;
-    uint64_t records_since; /* see struct local_programs; 0 until it is read from the disk */
+    /* The boot number (which rises with each start of noctuad) since which the disk has a record of
+     * every program that this node has started. 0 until it is read from the disk. */
+    uint64_t records_since;
     struct buffer secret_variables;
 };
 

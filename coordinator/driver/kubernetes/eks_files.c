@@ -73,8 +73,9 @@ struct storing {
 };
 
 static void replace_file(uv_work_t *work) {
-    /* The mutex serializes the writes. Two IAM roles of one account use the same file for a
-     * cluster, so concurrent writes would collide on the same temporary file. */
+    /* Lets only one worker thread at a time write a cluster's cache file. Two IAM roles of one AWS
+     * account share the file for a cluster, so concurrent writes would collide on the same
+     * temporary file. */
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
     const struct storing *storing = work->data;
     struct error error;

@@ -16,9 +16,9 @@ struct eks_file;
  * can't be read is treated as missing. */
 struct eks_file *eks_files_load(const char *directory, uint32_t count_max);
 void eks_files_destroy(struct eks_file *files);
-/* Looks for the file `path` in the list, and stores the cluster that it describes in *ret_cluster.
- * Returns false if the file is missing or damaged, or has no valid address for the cluster
- * `name`. */
+/* Looks for the cache file `path` in `files`, the list from eks_files_load, and stores the EKS
+ * cluster that the file describes in *ret_cluster. Returns false if the file is missing or damaged,
+ * or has no valid address for the cluster `name`. */
 bool eks_files_find(const struct eks_file *files, const char *path, const struct eks_name *name,
                     struct eks_cluster *ret_cluster);
 /* Writes the cluster's address to the cache file `path` on a worker thread, and then calls

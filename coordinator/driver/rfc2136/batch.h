@@ -19,15 +19,17 @@
 enum rfc2136_probe {
     RFC2136_PROBE_UPDATE,    /* an update that changes no record */
     RFC2136_PROBE_QUERY,     /* a query for the zone's SOA */
-    RFC2136_PROBE_ANY_CLOCK, /* the same query, signed so as to tolerate a wrong clock */
+    RFC2136_PROBE_ANY_CLOCK, /* an SOA query whose signature tolerates a wrong clock */
     RFC2136_PROBE_COUNT,
 };
 
 /* The most DNS requests in one batch: four for each record and for the fence's TXT record, two for
  * the zone's apex, and those that diagnose a refusal (enum rfc2136_probe). */
 #define RFC2136_BATCH_MAX (4 * (DRIVER_RECORD_MAX + 1) + 2 + RFC2136_PROBE_COUNT)
-#define RFC2136_REPLY_RECORD_MAX 1024                 /* in one reply */
-#define RFC2136_BATCH_BYTES_MAX ((size_t)1024 * 1024) /* of all replies together */
+/* The most DNS records that the driver accepts in one reply. */
+#define RFC2136_REPLY_RECORD_MAX 1024
+/* The most bytes that the driver accepts in all replies of one round trip together. */
+#define RFC2136_BATCH_BYTES_MAX ((size_t)1024 * 1024)
 /* The time tolerance of a TSIG signature. The server refuses a request whose timestamp differs from
  * the server's clock by more than this, whether a clock is wrong or the request was delayed. */
 #define RFC2136_FUDGE_S 300
@@ -44,7 +46,7 @@ struct rfc2136_reply {
     ldns_pkt_rcode code;
     uint16_t signature_error; /* the server's TSIG error code, such as BADKEY; 0 if none */
     int64_t clock_ahead_s;    /* the server's clock minus this node's; 0 if unknown */
-    ldns_rr_list *records;    /* from the answer and additional sections */
+    ldns_rr_list *records;    /* those of the reply's answer and additional sections */
 };
 
 static inline bool rfc2136_is_refusal(const struct rfc2136_reply *reply) {
@@ -56,11 +58,14 @@ struct rfc2136_message {
     struct rfc2136_reply reply;
 };
 
-/* A zeroed struct is an empty batch. */
+/* The DNS requests that are sent to a server together, and their replies. A zeroed struct is an
+ * empty batch. */
 struct rfc2136_batch {
     struct rfc2136_message messages[RFC2136_BATCH_MAX];
     uint32_t count, written_count, reply_count;
-    bool has_probe; /* the last RFC2136_PROBE_COUNT messages diagnose a refusal */
+    /* True if the server has refused a request, and the extra requests that find the cause (enum
+     * rfc2136_probe) have been appended to `messages`. */
+    bool has_probe;
     size_t reply_bytes;
 };
 
@@ -83,8 +88,9 @@ const struct rfc2136_message *rfc2136_batch_find(const struct rfc2136_batch *bat
  * refused, or if the batch already has a probe. All replies must have arrived. */
 bool rfc2136_batch_probe(struct rfc2136_batch *batch, const ldns_rdf *zone);
 
-/* Assigns IDs to the requests that weren't written yet, signs them, and appends them to `wire`,
- * each preceded by its length in two bytes. */
+/* Prepares for sending those requests of the batch that no earlier call has handled: assigns their
+ * IDs, signs them, and appends them to the output buffer `wire`, each preceded by its length in two
+ * bytes. */
 enum error_code rfc2136_batch_write(struct rfc2136_batch *batch, const struct rfc2136_key *key,
                                     uint16_t first_id, struct buffer *wire, struct error *error);
 /* Parses one reply, given without its length prefix, and stores it with its request. Replies may
@@ -101,14 +107,16 @@ enum rfc2136_outcome {
     RFC2136_MISMATCH,  /* a prerequisite of the update doesn't hold */
     RFC2136_MALFORMED, /* the server will never accept this request */
 
-    /* The next four outcomes give the cause of a refusal, whether or not the reply is signed. But
-     * only a signed refusal proves that the update wasn't applied. */
+    /* The next four outcomes say why the server refused a request: it rejects the TSIG key, its
+     * clock differs too much from this node's, it doesn't allow the key to update, or it doesn't
+     * serve the zone to this node. They are also used for an unsigned reply, but only a signed
+     * refusal proves that an update wasn't applied. */
     RFC2136_BAD_KEY,
     RFC2136_BAD_CLOCK,
     RFC2136_NO_RIGHT,
     RFC2136_NO_ZONE,
 
-    RFC2136_UNCLEAR, /* the server may or may not have applied an update */
+    RFC2136_UNCLEAR, /* any other reply; an update may or may not have been applied */
 };
 
 /* Classifies the reply to `message`, which must have arrived. Unless the outcome is RFC2136_DONE,
@@ -123,8 +131,8 @@ enum rfc2136_outcome rfc2136_judge(const struct rfc2136_batch *batch,
 /* Parses a DNS name, and converts it to lower case. The caller frees the result. If the name is
  * invalid, returns NULL and sets ERROR_INVALID. */
 ldns_rdf *rfc2136_name_parse(const char *text, struct error *error);
-/* Writes a name in lower case and without its last dot. If `is_canonical` is false, a wildcard is
- * written as "*", as in a spec. */
+/* Writes a DNS name in lower case and without its last dot. A wildcard is written as the octal
+ * escape "\052" if `is_canonical` is true, and otherwise as "*", as in a spec. */
 void rfc2136_name_write(const ldns_rdf *name, bool is_canonical, char to[ZONE_NAME_SIZE]);
 /* Parses `text` and stores it as the record's value. Fails with ERROR_INVALID if the text is
  * invalid for the record's type, or if that type isn't A, AAAA, CNAME or TXT. */
@@ -136,8 +144,8 @@ void rfc2136_value_write(const ldns_rr *record, struct buffer *to);
 /* --- update.c --- */
 
 ldns_pkt *rfc2136_update_create(const ldns_rdf *zone);
-/* Adds to the DNS update the prerequisite that the name has, or doesn't have, records of the
- * type. */
+/* Adds a prerequisite to the DNS update: if `exists` is true, `name` must have a record of this
+ * type, and otherwise it must have none. */
 void rfc2136_update_require(ldns_pkt *update, const ldns_rdf *name, ldns_rr_type type, bool exists);
 /* Adds to the DNS update the prerequisite that the zone has this record set, with exactly these
  * values. */

@@ -77,13 +77,15 @@ static enum error_code write_record(const struct by_hand *move, const struct spe
     }
     (void)TEXT_COPY(set.name, record->name);
     (void)TEXT_COPY(set.type, record->type);
-    /* Use zone_record_update_values, so that a TXT value is quoted exactly as in a move. That
-     * function replaces an existing value, so first give the set the placeholder "?". */
+    /* Store the value with zone_record_update_values, so that a TXT value is quoted exactly as when
+     * Noctua itself changes the record. That function can only replace an existing value, so first
+     * give the record set the placeholder value "?". */
     enum error_code code = zone_record_set_values(&set, "?", error);
     code = code == ERROR_OK ? zone_record_update_values(&set, text, error) : code;
     buffer_append_format(move->script, "prereq yxrrset %s. %s\n", set.name, set.type);
-    /* Don't delete a CNAME first: adding the new CNAME replaces the old one. In a signed zone, Knot
-     * loses both CNAMEs if one update deletes the old one and adds the new one. */
+    /* The script replaces a record by deleting the old value and adding the new one. For a CNAME,
+     * omit the deletion, because adding a CNAME replaces the old one. In a DNSSEC-signed zone, the
+     * name server Knot loses both CNAMEs if one update deletes the old one and adds the new one. */
     if (!is_cname) {
         buffer_append_format(move->script, "update delete %s. %s\n", set.name, set.type);
     }

@@ -15,8 +15,9 @@ struct rfc2136_connection_options {
     struct resolver *resolver;
     const char *server; /* "HOST:PORT" or "[IPv6]:PORT"; must outlive the connection */
     /* The timeout for resolving the host, and for connecting to each of its addresses. It also
-     * limits each round trip: on_failure fires unless each write is followed within this time by
-     * another write or by closing the connection. */
+     * limits the wait for replies: each write restarts the timer, and on_failure fires if the timer
+     * expires before the caller writes again or closes the connection. Receiving a reply doesn't
+     * stop the timer. */
     uint32_t timeout_ms;
     void (*on_open)(void *context);
     void (*on_message)(void *context, const uint8_t *bytes, size_t size_bytes);

@@ -14,7 +14,7 @@
 #include "reading.h"
 
 enum {
-    CALL_MAX = 1024, /* operations that are waiting or under way */
+    CALL_MAX = 1024, /* the most operations that may be queued or running at once */
     /* The most connections that this node opens to one server. PowerDNS accepts 20 connections by
      * default, and the other nodes need some too. */
     CONNECTION_MAX = 8,
@@ -34,21 +34,26 @@ struct call {
     ldns_rdf *zone;
     uint64_t deadline_ms; /* CLOCK_BOOTTIME; no round trip begins after this time */
     struct rfc2136_key key;
-    /* NULL while the call is queued for a free connection, and after the call has ended. */
+    /* The operation's own connection to the name server. NULL while the operation waits in the
+     * queue, and after it has ended. */
     struct rfc2136_connection *connection;
     struct rfc2136_batch batch;
-    ldns_pkt *update; /* for CALL_SEND and CALL_TEST; NULL once the batch owns it */
+    /* The DNS update that a CALL_SEND or CALL_TEST will send. NULL once it has been moved into
+     * `batch`. */
+    ldns_pkt *update;
     struct rfc2136_reader *reader;
 
     bool has_waited, has_written, is_over;
-    enum rfc2136_outcome outcome; /* UNCLEAR until a reply arrives or reading the key fails */
+    /* The meaning of the server's reply. It is RFC2136_UNCLEAR while there is no reply, and
+     * RFC2136_BAD_KEY if this node can't read the TSIG key. */
+    enum rfc2136_outcome outcome;
     struct error end;
     const struct driver_reading *reading;
 
     driver_read_cb on_read;
     driver_send_cb on_sent;
     driver_tested_cb on_tested;
-    void *context; /* for CALL_SERVERS, the struct zone_servers */
+    void *context; /* the callback's argument; for CALL_SERVERS, the struct zone_servers to fill */
 };
 
 struct rfc2136 {
@@ -92,8 +97,8 @@ static void end_call(struct call *call, const struct error *error) {
     schedule_soon(call->owner);
 }
 
-/* Ends the call with `error`, converted to a retryable error. This is for failures such as a broken
- * connection, which don't show that the zone's settings in the spec are invalid. */
+/* Ends the operation `call` with `error`, marked as retryable. This is for failures such as a
+ * broken connection, after which another attempt with the same spec may succeed. */
 static void fail_call(struct call *call, const struct error *error) {
     struct error retryable = driver_error_as_retryable(error);
     end_call(call, &retryable);
@@ -121,8 +126,8 @@ static void deliver_sent(const struct call *call) {
                                               : DRIVER_REPLY_REFUSED,
         .for_good = outcome == RFC2136_MISMATCH || outcome == RFC2136_MALFORMED,
     };
-    /* DNS servers assign no ID to a change, but the Raft log needs an ID for each accepted change.
-     * So use a fixed text. */
+    /* The Raft log needs an ID for each accepted change, but DNS servers assign none. So use the
+     * fixed text "updated" as the ID. */
     (void)TEXT_COPY(sent.change_id, sent.reply == DRIVER_REPLY_ACCEPTED ? "updated" : "");
     (void)TEXT_COPY(sent.message, call->end.message);
     call->on_sent(call->context, &sent);
@@ -149,7 +154,8 @@ static void deliver_servers(const struct call *call) {
     (void)TEXT_APPEND(servers->trouble, "%s", is_read ? "" : trouble);
 }
 
-/* Calls the call's callback, and frees the call, which must be out of the queue. */
+/* Reports the result of the finished operation `call` to whoever requested it, and frees `call`.
+ * The operation must already have been removed from the queue. */
 static void deliver(struct call *call) {
     assert(call->is_over && call->connection == NULL);
     if (call->kind == CALL_READ) {
@@ -184,9 +190,10 @@ static void write_batch(struct call *call) {
     buffer_finish(&wire);
 }
 
-/* Builds and sends the DNS requests of the call's next round trip, unless the call's deadline has
- * passed. The update of a CALL_SEND or CALL_TEST is sent alone. Servers delay a second reply until
- * TCP has acknowledged the first, so an extra request would cost an extra round trip. */
+/* Builds and sends the DNS requests of the operation's next round trip, or ends the operation if
+ * its deadline has passed. An operation that sends an update (CALL_SEND or CALL_TEST) sends no
+ * other request with it. Servers hold back a second reply until TCP has acknowledged the first, so
+ * a second request would cost an extra round trip. */
 static void send_batch(void *context) {
     struct call *call = context;
     if (now_ms(call->owner) >= call->deadline_ms) {
@@ -300,9 +307,10 @@ static bool has_room(const struct call *waiting) {
     return count < CONNECTION_MAX;
 }
 
-/* Starts waiting calls in order of priority while their servers have free connections, and ends the
- * calls whose deadline has passed. Deadlines need no timer: a call waits only for running calls,
- * those end within a bounded time, and this function runs whenever a call ends. */
+/* Starts queued operations ("calls") in order of priority, as far as the limit on connections to
+ * each server allows. Ends the queued operations whose deadline has passed. These deadlines need no
+ * timer: an operation waits only for running operations, those end within a bounded time, and this
+ * function runs whenever an operation ends. */
 static void start_calls(struct rfc2136 *driver) {
     for (enum call_kind kind = 0; kind < CALL_KIND_COUNT; kind++) {
         for (struct call *call = driver->first; call != NULL; call = call->next) {
@@ -320,9 +328,9 @@ static void start_calls(struct rfc2136 *driver) {
     }
 }
 
-/* Removes the first finished call from the queue and returns it, or returns NULL. The search always
- * restarts at the head, because the previous call's callback may have added calls or closed the
- * driver. */
+/* Removes the first finished operation from the queue and returns it, or returns NULL. The search
+ * always restarts at the head of the queue, because the callback of the operation that was removed
+ * before may have added operations or closed the driver. */
 static struct call *dequeue_finished_call(struct rfc2136 *driver) {
     struct call **at = &driver->first;
     while (*at != NULL && !(*at)->is_over) {
@@ -364,8 +372,8 @@ static void run_queue(uv_timer_t *timer) {
     }
 }
 
-/* Appends a new call to the queue. If the queue is full or the zone's name is invalid, the returned
- * call has already ended with an error (`is_over`). */
+/* Appends a new operation to the driver's queue, and returns it. If the queue is full or the zone's
+ * name is invalid, the returned operation has already ended with an error (`is_over`). */
 static struct call *add_call(struct driver *base, enum call_kind kind,
                              const struct zone_target *target, void *context) {
     struct rfc2136 *driver = (struct rfc2136 *)base;

@@ -42,8 +42,9 @@ static size_t separator_length(const char *text) {
                : text_blank_length(text, available);
 }
 
-/* Returns the length of the comment at the start of `text`, or 0 if there is none. If `is_secret`
- * is true, two slashes don't start a comment, because a base64 secret may begin with them. */
+/* Returns the length of the key file's comment at the start of `text`, or 0 if there is none. The
+ * caller sets `is_secret` if the next word may be the key's secret. Two slashes then don't start a
+ * comment, because a base64 secret may begin with them. */
 static size_t comment_length(const char *text, bool is_secret) {
     if (text_starts_with(text, "/*")) {
         const char *end = strstr(text + 2, "*/");
@@ -113,8 +114,8 @@ static enum error_code split_settings(const char *text, struct parts *ret, struc
 static enum error_code split(const char *text, struct parts *ret, struct error *error) {
     const char *at = text;
     struct word first = next_word(&at, false);
-    /* The first line that Knot's keymgr prints has the whole key in a comment, and some people keep
-     * only that line. */
+    /* Accept a file that has nothing but the comment "# ALGORITHM:NAME:SECRET". Knot's tool keymgr
+     * prints such a comment as its first line, and some people save only that line. */
     if (first.length == 0 && text_starts_with(text, "# hmac-")) {
         return split_line(text + 1, ret, error);
     }

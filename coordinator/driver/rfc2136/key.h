@@ -18,7 +18,8 @@ struct rfc2136_key {
  * file may be the secret. */
 enum error_code rfc2136_key_parse(const char *text, struct rfc2136_key *ret, struct error *error);
 
-/* Reads and parses the key that `reference` names (config/secret.h). */
+/* Reads and parses the TSIG key in the file or environment variable that `reference` names
+ * (config/secret.h). `directory` is the node's directory of secrets. */
 enum error_code rfc2136_key_read(const char *reference, const char *directory,
                                  struct rfc2136_key *ret, struct error *error);
 

@@ -49,9 +49,10 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
                   RFC2136_FUDGE_S);
         return RFC2136_BAD_CLOCK;
     }
-    /* PowerDNS doesn't report its time. But if PowerDNS rejects the normally signed diagnostic
-     * query, and accepts the one whose signature tolerates a wrong clock, then a wrong clock is the
-     * cause. */
+    /* Find out whether the server refused the request because a clock is wrong. Unlike other
+     * servers, PowerDNS doesn't say so. The driver has therefore sent two diagnostic queries: one
+     * signed normally, and one whose signature tolerates a wrong clock. If the server rejects the
+     * first and accepts the second, a wrong clock is the cause. */
     const struct rfc2136_reply *strict = probe_reply(batch, RFC2136_PROBE_QUERY);
     bool is_rejected = rfc2136_is_refusal(strict) && !strict->is_signed;
     if (reply->signature_error == BADTIME || (is_rejected && probe->is_signed)) {

@@ -13,7 +13,9 @@
 struct wanted {
     ldns_rdf *name;
     ldns_rr_type type;
-    uint32_t in_use; /* index of the request that tests whether the name exists; 0 if none */
+    /* The index in the batch of the request that tests whether `name` really exists in the zone, as
+     * opposed to being covered by a wildcard. 0 if there is no such request. */
+    uint32_t in_use;
 };
 
 struct rfc2136_reader {
@@ -23,13 +25,17 @@ struct rfc2136_reader {
      * that marks the last move). */
     struct wanted wanted[DRIVER_RECORD_MAX + 1];
     uint32_t wanted_count, failed_passes;
-    /* This many requests at the start of the batch must succeed. The later ones only provide advice
-     * for error messages, and the list of record sets that is checked for DNS warnings
-     * (`listing`). */
+    /* The number of requests, at the start of the batch, without whose replies the read fails. The
+     * remaining requests are optional. Their replies only improve error messages, or fill
+     * `listing`, the record sets that are checked for DNS warnings. */
     uint32_t needed_count;
-    ldns_pkt *confirmation; /* the no-op update that will verify the answers, or NULL */
+    /* A DNS update that changes nothing, but has the answers to the queries as its prerequisites.
+     * By accepting it, the server confirms that those answers are current. NULL unless the update
+     * is being built or waits to be sent. */
+    ldns_pkt *confirmation;
     bool is_confirming;
-    struct driver_reading reading, earlier; /* of this attempt, and of the one before */
+    /* The results of the current attempt to read the records, and of the previous attempt. */
+    struct driver_reading reading, earlier;
     struct zone_listing listing;
 };
 
@@ -68,10 +74,10 @@ void rfc2136_reader_destroy(struct rfc2136_reader *reader) {
 
 /* --- requests --- */
 
-/* Adds a request for each wanted name that tests whether the name really exists. A query can't
- * distinguish a name's own records from records that a wildcard supplies, but an update's
- * prerequisite can. Most zones don't need this test, so it is added only after the server has
- * refused to confirm the answers of an earlier attempt (`failed_passes`). */
+/* For each DNS name that is being read, adds a request that tests whether the name really exists. A
+ * query can't distinguish a name's own records from records that a wildcard supplies, but an
+ * update's prerequisite can. Most zones don't need this test, so it is added only when the read is
+ * repeated because the server didn't confirm that its earlier answers were current. */
 static void test_names(struct rfc2136_reader *reader, struct rfc2136_batch *batch) {
     for (uint32_t i = 0; i < reader->wanted_count && reader->failed_passes > 0; i++) {
         ldns_pkt *update = rfc2136_update_create(reader->zone);
@@ -81,10 +87,10 @@ static void test_names(struct rfc2136_reader *reader, struct rfc2136_batch *batc
     }
 }
 
-/* Adds queries for other record types at the same names. For a CNAME, an A query shows whether the
- * zone has an A record instead. If the caller wants a listing of record sets to check for DNS
- * warnings, further queries find the sets that a move would leave unchanged, and the zone's SOA and
- * NS records. */
+/* Adds queries for other record types at the names of the service's records. If the spec expects a
+ * CNAME, an A query shows whether the zone has an A record instead. If the caller wants a list of
+ * record sets to check for DNS warnings, further queries find the sets that a move would leave
+ * unchanged, and the zone's SOA and NS records. */
 static void ask_for_neighbours(const struct rfc2136_reader *reader, struct rfc2136_batch *batch) {
     bool lists = reader->target->listing != LISTING_NONE;
     for (uint32_t i = 0; i < reader->target->record_count; i++) {
@@ -135,7 +141,8 @@ static const ldns_rr *next_record(const struct rfc2136_reply *reply, const ldns_
     return NULL;
 }
 
-/* Appends each value of the set as a line, and returns the set's TTL. */
+/* Appends to `lines` the value of each record in the reply that has this name and type, one on each
+ * line. Returns the highest TTL of those records. */
 static uint32_t write_values(const struct rfc2136_reply *reply, const ldns_rdf *name,
                              ldns_rr_type type, struct buffer *lines) {
     uint32_t ttl_s = 0;
@@ -143,14 +150,15 @@ static uint32_t write_values(const struct rfc2136_reply *reply, const ldns_rdf *
     for (const ldns_rr *record; (record = next_record(reply, name, type, &at)) != NULL;) {
         buffer_append_text(lines, lines->size_bytes == 0 ? "" : "\n");
         rfc2136_value_write(record, lines);
-        /* PowerDNS lets the values of a set have different TTLs. */
+        /* Use the highest TTL, because PowerDNS lets the records of one set have different TTLs. */
         ttl_s = ldns_rr_ttl(record) > ttl_s ? ldns_rr_ttl(record) : ttl_s;
     }
     return ttl_s;
 }
 
-/* Returns the reply to the query for the name and this type, or an empty reply if there is no such
- * query or the name doesn't exist. */
+/* Returns the reply to the batch's query for wanted->name and `type`. Returns an empty reply if the
+ * batch has no such query, or if a separate test has shown that the name doesn't exist, in which
+ * case any answer came from a wildcard. */
 static const struct rfc2136_reply *find_reply(const struct rfc2136_batch *batch,
                                               const struct wanted *wanted, ldns_rr_type type) {
     static const struct rfc2136_reply empty;
@@ -167,8 +175,9 @@ static void note_obstacle(struct rfc2136_reader *reader, const struct error *pro
 }
 
 /* Looks for a record set of the type `type_name` in the reply to the query for `wanted`. If there
- * is such a set, appends it to `sets` and returns true. Also adds a prerequisite to
- * reader->confirmation: that the zone has exactly this set, or that it has no set of this type. */
+ * is such a set, appends it to `sets` and returns true. In either case, adds a prerequisite to
+ * reader->confirmation, the update with which the server later confirms its answers: that the zone
+ * has exactly this set, or that the name has no set of this type. */
 static bool take_set(struct rfc2136_reader *reader, const struct rfc2136_batch *batch,
                      const struct wanted *wanted, const char *type_name,
                      struct zone_records *sets) {

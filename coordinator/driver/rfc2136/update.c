@@ -79,8 +79,9 @@ static enum error_code replace_sets(ldns_pkt *update, const struct zone_records 
     enum error_code code = ERROR_OK;
     for (uint32_t i = 0; i < before->count && code == ERROR_OK; i++) {
         code = add_set(update, REQUIRE, &before->items[i], error);
-        /* Don't delete a CNAME first: adding the new CNAME replaces the old one. In a signed zone,
-         * Knot loses a CNAME that the same update deletes and adds, and still answers NOERROR. */
+        /* Delete the old record set unless it is a CNAME, which adding the new CNAME replaces
+         * anyway. In a DNSSEC-signed zone, the name server Knot loses a CNAME that the same update
+         * deletes and adds, and still answers NOERROR. */
         bool is_replaced = i < after->count && text_equal(after->items[i].type, "CNAME");
         if (code == ERROR_OK && !is_replaced) {
             code = add_set(update, DELETE, &before->items[i], error);
@@ -139,8 +140,9 @@ static enum error_code change_fence(ldns_pkt *update, const char *name_text,
     code = code == ERROR_OK ? find_old_fence(canonical, change, &before, error) : code;
     code = code == ERROR_OK ? make_fence(canonical, change->fence_after, &after, error) : code;
     if (code == ERROR_OK && change->fence_before == NULL) {
-        /* Require that the name has no TXT record (no fence) yet, and no CNAME either. A server
-         * silently ignores a new TXT record at a name that has a CNAME. */
+        /* The change expects that the zone has no fence (the TXT record that marks the last move)
+         * yet. So require that the fence's name has no TXT record. It must have no CNAME either,
+         * because a server silently ignores a new TXT record at a name that has a CNAME. */
         rfc2136_update_require(update, name, LDNS_RR_TYPE_TXT, false);
         rfc2136_update_require(update, name, LDNS_RR_TYPE_CNAME, false);
     }
@@ -187,10 +189,10 @@ enum error_code rfc2136_update_change(ldns_pkt *update, const struct zone_target
     return code == ERROR_OK && moves ? change_records(update, change, error) : code;
 }
 
-/* Adds a harmless edit that needs the permission to change this name and type: it deletes a dummy
- * value that no real record has. Servers grant permissions by name and type, so a move needs the
- * same permission. The edit would do no harm even if a server ignored the update's
- * prerequisites. */
+/* Adds an edit to the update that tests the TSIG key's permissions. The edit deletes a dummy value
+ * that no real record has, so it would do no harm even if a server ignored the update's
+ * prerequisites. Servers grant permissions by name and type, so the edit needs the same permission
+ * as a move that changes this record. */
 static enum error_code touch(ldns_pkt *update, const char *name_text, const char *type,
                              struct error *error) {
     const char *value = text_equal(type, "A")      ? "0.0.0.0"

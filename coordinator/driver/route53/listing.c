@@ -98,8 +98,9 @@ void route53_listing_take(struct zone_listing *listing, const struct zone_target
     }
     const struct xml_node *set = xml_first_child(document, page->sets);
     for (; set != NULL; set = xml_next(document, set)) {
-        /* Half of the listing's slots are reserved for record sets that have the same name as a
-         * record that the service moves. */
+        /* A large zone has more record sets than the listing can hold. Once the listing is half
+         * full, add only the sets that matter most: those with the same name as a record that the
+         * service moves. */
         if (listing->count < ZONE_LISTING_MAX / 2 ||
             has_record_named(target, xml_child_text_or_empty(document, set, "Name"))) {
             add_set(listing, document, set);

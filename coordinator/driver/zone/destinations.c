@@ -21,8 +21,9 @@ static bool judge_alias(const struct survey *survey, const struct spec_record *r
     const char *zone = survey_service(survey)->zones[survey->zone].id;
     const char *region_name = survey->spec->regions[region].name;
     const struct zone_set *current = zone_listing_find(listing, record->name, record->type);
-    /* A move keeps a simple record's EvaluateTargetHealth, but Route 53 forbids that setting on an
-     * alias to CloudFront. */
+    /* For a record without a routing policy, a move changes the alias's target but keeps the
+     * setting EvaluateTargetHealth. Route 53 forbids that setting on an alias to CloudFront, so it
+     * would refuse a move to such a target. */
     if (alias_target_kind(value->text) == ALIAS_TARGET_CLOUDFRONT && current != NULL &&
         record->routing == ROUTING_SIMPLE && current->evaluates_target) {
         name_findings_add(survey->findings, NAME_REFUSED,
@@ -73,8 +74,9 @@ static void judge_destination(const struct survey *survey, uint32_t index, uint3
                           "record of its own, which leads to the region",
                           record->name, region_name, target);
     } else if (end.kind == END_NOTHING && !survey->apex->is_private) {
-        /* Don't warn about a missing name in a private zone, because another private zone can hold
-         * the name even though this zone has no delegation to it. */
+        /* The record points to a name for which this zone has no address. Warn only if the zone
+         * isn't private. With a private zone, another private zone can hold the name even though
+         * this zone has no delegation to it. */
         name_findings_add(survey->findings, NAME_LEADS_NOWHERE,
                           "%.80s leads nowhere in %s, because the zone has no address for %.80s: "
                           "create that record, or correct the spec",

@@ -11,16 +11,17 @@
 
 #include "base/allocate.h"
 
-/* How long to wait for the other servers after the first answer. That is long enough to resend a
- * query whose datagram was lost (name_query.c). */
+/* How long to wait for a zone's other name servers after the first server has answered. That is
+ * long enough to resend a query whose datagram was lost (name_query.c). */
 #define GRACE_MS 2200
-/* How long later queries stop waiting for a name server that has failed to answer within GRACE_MS.
- * Otherwise a dead server would delay the check of every record of every service. */
+/* If a name server hasn't answered in time (GRACE_MS), then for this long, later queries still ask
+ * that server but don't wait for its answer. Otherwise a dead server would delay the check of every
+ * record of every service. */
 #define SILENT_KEPT_MS 10000
 
 struct one_server {
     struct each_server *each;
-    struct zone_answer_query *query; /* NULL once it has ended */
+    struct zone_answer_query *query; /* NULL once the query has ended */
     struct dns_answers answers;      /* zeroed until the query has ended */
     bool is_awaited;
 };
@@ -40,9 +41,9 @@ static bool is_silent(const struct dns_answers *answers) {
     return answers->values[0] == '\0' && !answers->is_empty;
 }
 
-/* Ranks one name server's answer. From highest to lowest: it points to the wrong region, it points
- * to the right region, it says anything else, or it is missing. The answer with the highest rank
- * becomes the merged result. */
+/* Ranks one name server's answer for a record. From highest to lowest: the answer points to the
+ * wrong region, it points to the right region, it says anything else, or the server gave no answer.
+ * The answer with the highest rank becomes the result for the whole zone. */
 static int rank_of(const struct dns_answers *answers) {
     return answers->result == ANSWERS_ELSEWHERE ? 3
            : answers->result == ANSWERS_RIGHT   ? 2

@@ -12,10 +12,11 @@ typedef struct zone_answer_query *(*ask_server_cb)(void *context, uint32_t serve
 
 struct each_server;
 
-/* Calls `ask` for every server, and later calls on_answered once with the merged result, never from
- * inside this call. Both callbacks get `context`. `servers` must stay valid until on_answered
- * fires. `silent_until_ms` is the array in the zone's struct zone_servers, in which all queries of
- * the zone record the servers that didn't answer. */
+/* Calls `ask` for every name server of a zone, and later calls on_answered once with their merged
+ * answers, never from inside this call. Both callbacks get `context`. `servers` must stay valid
+ * until on_answered fires. `silent_until_ms` is the array in the zone's struct zone_servers, which
+ * all queries of the zone share and update. For each server that has failed to answer, it holds the
+ * time until which queries don't wait for that server. */
 struct each_server *each_server_ask(struct uv_loop_s *loop, const struct zone_servers *servers,
                                     uint64_t silent_until_ms[ZONE_SERVER_MAX], ask_server_cb ask,
                                     zone_answered_cb on_answered, void *context);

@@ -8,7 +8,7 @@
 #include "base/allocate.h"
 #include "base/text.h"
 
-#define HOP_MAX 8 /* aliases and CNAMEs that are followed from one name */
+#define HOP_MAX 8 /* the longest chain of aliases and CNAMEs that is followed from one name */
 
 static void free_texts(struct zone_set *set) {
     free((char *)set->name);
@@ -68,9 +68,10 @@ bool zone_listing_has_domain(const struct zone_listing *listing, const char *dom
     return false;
 }
 
-/* If `name` doesn't exist, only the wildcard directly below its closest existing ancestor can
- * answer for that name (RFC 4592, section 3.3.1). Wildcards are considered only if the listing
- * covers the whole zone, because a partial listing doesn't show which names exist. */
+/* Finds the name whose record sets answer a query for `name`. If `name` doesn't exist, only the
+ * wildcard directly below its closest existing ancestor can answer (RFC 4592, section 3.3.1).
+ * Wildcards are considered only if `listing` holds all record sets of the zone, because a partial
+ * list doesn't show which names exist. */
 const char *zone_listing_owner(const struct zone_listing *listing, const char *name) {
     const struct zone_set *set = zone_listing_find(listing, name, NULL);
     while (set == NULL && listing->is_whole && !zone_listing_has_domain(listing, name) &&
@@ -148,7 +149,9 @@ struct survey_end survey_follow(const struct survey *survey, const char *name, c
             return (struct survey_end){END_NOTHING, name};
         }
         if (set == NULL || set->identifier[0] != '\0') {
-            break; /* with a routing policy, the provider's choice of set is unknown */
+            /* The name has no known record set, or has a routing policy such as weights, so that it
+             * is unknown with which of its sets the DNS provider answers. */
+            break;
         }
         if (!set->is_alias && !text_equal(set->type, "CNAME")) {
             return (struct survey_end){END_ADDRESSES, set->values};

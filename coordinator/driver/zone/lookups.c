@@ -59,8 +59,9 @@ static void on_servers(void *context, const struct error *error, const struct na
     }
     for (uint32_t i = 0; values != NULL && i < values->count; i++) {
         if (lookups->is_private_server != NULL && lookups->is_private_server(values->items[i])) {
-            /* This node sees a private zone of the same name instead of the public one. Discard the
-             * answer, because users get a different one. */
+            /* The resolver has returned a name server that is reserved for private zones. So this
+             * node sees a private zone with the same name as the public zone. Discard the answer,
+             * because users get a different one. */
             questions->servers[0] = '\0';
             break;
         }

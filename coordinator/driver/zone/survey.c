@@ -9,8 +9,9 @@
 
 #include "base/text.h"
 
-/* Returns the record of the service that has this set's name and type in the surveyed zone, or
- * NULL. `service` may be any service of the spec. */
+/* Returns the record in the spec of `service` that has this set's name and type, and belongs to the
+ * zone that is being checked. Returns NULL if there is none. `service` needn't be the service that
+ * is being checked. */
 static const struct spec_record *find_record(const struct survey *survey,
                                              const struct spec_service *service,
                                              const struct zone_set *set) {
@@ -34,8 +35,8 @@ static bool is_in_spec(const struct survey *survey, const struct zone_set *set) 
     return false;
 }
 
-/* Whether the record belongs to the surveyed zone and directs users to the service, which a TXT
- * record doesn't. */
+/* Returns true if the record is in the zone that is being checked, and is of a type that directs
+ * users to the service, which means any type but TXT. */
 static bool directs_users(const struct survey *survey, const struct spec_record *record) {
     return record->zone == survey->zone && !text_equal(record->type, "TXT");
 }
@@ -90,7 +91,8 @@ static const char *find_region_behind(const struct survey *survey, const char *n
 /* --- record sets that a move leaves behind --- */
 
 /* Warns of an A or AAAA set that the spec omits, although the spec moves the other address type of
- * the same name. An alias to a name that moves causes no warning. */
+ * the same name. There is no warning if the set is an alias to a name that Noctua moves, because
+ * the set then follows each move. */
 static void judge_other_family(const struct survey *survey, const struct zone_set *set) {
     if (set->is_alias && survey_follow(survey, set->values, set->type).kind == END_MOVED) {
         return;
@@ -134,9 +136,10 @@ static void judge_binding(const struct survey *survey, const struct zone_set *se
 }
 
 /* Warns if all targets of an SRV set lead to one fixed region of the service. The set's values have
- * the form "PRIORITY WEIGHT PORT TARGET". Other targets cause no warning, because they are often
- * unrelated systems such as mail servers. Nor does a set with targets in several regions, because
- * its clients can fail over by themselves. */
+ * the form "PRIORITY WEIGHT PORT TARGET". There is no warning if a target leads to none of the
+ * service's regions, because such targets are often unrelated systems such as mail servers. Nor is
+ * there a warning if the targets are in several regions, because clients can then fail over by
+ * themselves. */
 static void judge_locator(const struct survey *survey, const struct zone_set *set) {
     const char *region = NULL;
     for (const char *line = set->values; *line != '\0'; line = next_line(line)) {
@@ -226,8 +229,9 @@ static bool is_set_of_a_region(const struct spec_record *record, const struct zo
 
 /* --- moves that the provider makes by itself --- */
 
-/* Returns a phrase for a warning, which names something that the spec requires to happen before
- * users are moved, such as the database's move. Returns NULL if the spec requires nothing. */
+/* Returns a phrase for the warning that Route 53 may move users by itself, and thus too early. The
+ * phrase names something that the spec requires to happen before users are moved, such as "before
+ * the database has moved". Returns NULL if the spec requires nothing. */
 static const char *find_what_comes_first(const struct spec_service *service) {
     return service->mode != MODE_AUTO          ? "before a person has decided"
            : spec_promotes(&service->mongo)    ? "before the database has moved"
@@ -249,11 +253,12 @@ static bool has_alternative(const struct zone_listing *listing, const struct zon
     return false;
 }
 
-/* Warns if a health check or EvaluateTargetHealth lets Route 53 move users without Noctua. Sets
- * with weight 0 count too, because Route 53 answers with them while all other sets are unhealthy.
- * If the service has a latch (an S3 object through which Noctua controls a Route 53 health check),
- * the set's health check is assumed to be that one. The periodic readings of the latch verify this
- * separately. */
+/* Warns if a health check or EvaluateTargetHealth lets Route 53 move users without Noctua, from
+ * this record set to another set of the same name and type. The other set may have weight 0,
+ * because Route 53 answers with such sets while all others are unhealthy. If the service has a
+ * latch (an S3 object through which Noctua controls a Route 53 health check), the set's health
+ * check is assumed to be the latch's, and causes no warning. The periodic readings of the latch
+ * verify that assumption. */
 static void judge_health(const struct survey *survey, const struct zone_set *set) {
     const struct spec_service *service = survey_service(survey);
     bool has_other_check = set->has_check && !spec_has_latch(service);

@@ -23,8 +23,8 @@ static inline const struct spec_service *survey_service(const struct survey *sur
 const struct zone_set *zone_listing_find(const struct zone_listing *listing, const char *name,
                                          const char *type);
 
-/* Returns the name whose record sets answer for `name`: the name itself, or a wildcard. Returns
- * NULL if the listing shows none. */
+/* Returns the name whose record sets answer a query for `name`: the name itself, or a wildcard.
+ * Returns NULL if `listing`, the record sets that were read from the zone, has neither. */
 const char *zone_listing_owner(const struct zone_listing *listing, const char *name);
 
 /* Returns the NS set that delegates `name` from this zone to other name servers, or NULL. */
@@ -36,14 +36,17 @@ struct survey_end {
     enum {
         END_MOVED,     /* `text` is a name that a service of the spec moves */
         END_ADDRESSES, /* `text` has the addresses */
-        END_OUTSIDE,   /* `text` is a name that the listing can't resolve further */
+        END_OUTSIDE,   /* `text` is a name that the sets read from the zone don't resolve */
         END_NOTHING,   /* `text` is a name of this zone that has no address */
     } kind;
-    const char *text; /* valid as long as the listing and the name that was followed */
+    /* Points into the record sets that were read from the zone, or to the name that was passed to
+     * survey_follow, and is valid as long as both are. */
+    const char *text;
 };
 
-/* Follows `name` through the listing's aliases and CNAMEs, and returns where it ends. `type`
- * selects the address family, "A" or "AAAA". Any other type means both families. */
+/* Follows `name` through the aliases and CNAMEs that were read from the zone, and returns where the
+ * chain ends. `type` selects the address family, "A" or "AAAA". Any other type means both
+ * families. */
 struct survey_end survey_follow(const struct survey *survey, const char *name, const char *type);
 
 /* Checks the targets of the service's aliases and CNAMEs in this zone. If the record sets that were

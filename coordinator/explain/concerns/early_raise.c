@@ -8,10 +8,10 @@
 #include "explain/words.h"
 #include "rows.h"
 
-/* Returns whether, in the leader's last readings, no capacity in the region is set to run more
- * copies (pods, tasks or instances) than the spec's key `standby` says. That can happen to a
- * standby that Noctua has raised (scaled up), if the requests to scale it up failed, or if somebody
- * has scaled it down by hand. */
+/* Returns true if the region looks scaled down: in the leader's last readings, each of its
+ * workloads is set to run at most as many copies (pods, tasks or instances) as the spec's key
+ * `standby` says. A standby can look like that even after Noctua has decided to scale it up, if the
+ * requests failed, or if somebody has scaled it down by hand. */
 static bool looks_lowered(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     bool is_low = true;

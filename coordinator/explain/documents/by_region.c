@@ -39,8 +39,8 @@ static uint32_t service_of(const struct facts *facts, const json_t *concern) {
 /* --- the failovers that wait for approval --- */
 
 /* Returns whether a person's approval is all that the service's failover still needs. If so, stores
- * the regions that the failover leads from and to. A move that waits to be undone or redirected
- * doesn't count, because approving that may send the service back into the failed region. */
+ * the regions that the failover leads from and to. Returns false if the approval would instead undo
+ * or redirect an earlier move, because that may send the service back into the failed region. */
 static bool waits_for_approval(const struct facts *facts, uint32_t service, uint32_t *ret_from,
                                uint32_t *ret_to) {
     struct outage outage;
@@ -201,8 +201,9 @@ static json_t *command_for_all(const struct facts *facts, const struct approvals
     return can_be_stopped ? document_text(ADVICE(veto_all)) : NULL;
 }
 
-/* Adds two keys to each concern of `status`: `alike` links the concerns that say the same about
- * different services, and `command_for_all` deals with them at once (see sections.h). */
+/* Adds two keys to each concern of `status` (see sections.h). `alike` has the same value in all
+ * concerns that say the same thing about different services. `command_for_all` is one command that
+ * approves or vetoes the moves of several services at once, or null. */
 static void mark_concerns(const struct facts *facts, const struct approvals *approvals,
                           json_t *status) {
     json_t *examples = json_object();
@@ -286,8 +287,9 @@ struct tally {
     uint32_t soonest[REGION_MAX];
 };
 
-/* Adds the service to the counts of the region's outage. Returns false, and counts nothing, if the
- * region is NONE_INDEX, or if the summary already names REGIONS_NAMED_MAX other regions. */
+/* Counts the service, for the summary of `status`, among those that the outage of `region` affects.
+ * `fate` says what happens to the service. Returns false, and counts nothing, if the region is
+ * NONE_INDEX, or if the summary already names REGIONS_NAMED_MAX other regions. */
 static bool count_service(struct tally *tally, uint32_t service, uint32_t region, enum fate fate) {
     assert(fate < FATE_COUNT && !tally->is_counted[service]);
     if (region == NONE_INDEX ||
@@ -321,9 +323,10 @@ static void count_services(const struct facts *facts, const struct approvals *ap
         enum fate fate = fate_of(concern, row_of(status, s),
                                  approved_with(facts, approvals, concern) != NONE_INDEX);
         if (fate != FATE_COUNT && count_service(ret, s, r, fate)) {
-            /* The service may have had an urgent concern earlier in the list, which the summary's
-             * words "is moving" would hide. So a moving service stays marked as urgent, and is also
-             * counted among those that "also need attention" (`others`). */
+            /* The summary now covers this service as part of its region's outage, so it normally
+             * needn't also say that the service "needs attention". The exception is a moving
+             * service that had an urgent concern earlier in the list, because the words "is moving"
+             * alone would hide that concern. */
             is_urgent[s] = is_urgent[s] && fate == MOVING;
             if (fate == WILL_MOVE &&
                 (ret->by_fate[r][fate].count == 1 ||
@@ -441,7 +444,8 @@ static void choose_command(const struct state *state, const struct tally *tally,
     }
 }
 
-/* Sets the keys `summary` and `summary_parts` of `status` from the counts. */
+/* Sets the keys `summary` and `summary_parts` of `status` to a text that says, for each failed
+ * region, how many services are blocked, moving and so on. */
 static void summarize(const struct facts *facts, const struct tally *tally, json_t *status) {
     static const char *const attention[2] = {"also needs attention.", "also need attention."};
     char statement[SUMMARY_SIZE] = "";

@@ -17,9 +17,9 @@ struct early_raiser;
 struct early_raiser *early_raiser_create(const struct poller_options *options,
                                          struct driver *const drivers[TARGET_KIND_COUNT]);
 
-/* Returns a message that says why the last request to scale up this capacity (workload) failed,
- * since the active region last became suspect. Returns "" if no request has failed, or if a later
- * one was accepted. */
+/* Returns a message that says why the last request to scale up this capacity (workload) failed.
+ * Only requests made since the active region last became suspect count. Returns "" if none of them
+ * has failed, or if a later one was accepted. */
 const char *early_raiser_trouble(const struct early_raiser *raiser, uint32_t service,
                                  uint32_t capacity, uint32_t region);
 
