@@ -14,9 +14,10 @@
  * file that is no part of the log, and that libraft can't ignore. */
 enum error_code log_files_prepare(const char *directory, uint64_t high_water, struct error *error);
 
-/* Call this after libraft has failed to load the log, with its error message as `words`. If the
- * message names a damaged segment whose entries are all covered by the snapshot, removes that
- * segment and all older segments, and returns true. */
+/* Tries to make a damaged Raft log loadable again. Call this after libraft has failed to load the
+ * log, with libraft's error message as `words`. If the message names a damaged segment (a file of
+ * the log) whose entries are all covered by the snapshot, removes that segment and all older
+ * segments, and returns true. */
 bool log_files_remove_needless(const char *directory, const char *words);
 
 /* Removes all closed segments (finished files of the log), because a snapshot has replaced them.

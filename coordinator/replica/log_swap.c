@@ -63,9 +63,10 @@ static enum error_code write_log(const struct replica_options *options, const ch
     return code == 0 ? ERROR_OK : ERROR_IO;
 }
 
-/* Removes the new logs that interrupted recoveries have left behind. Each recovery raises the
- * group's incarnation number. If a folder's name has a higher number than the present log has, that
- * folder was never swapped with raft/. */
+/* Removes the unused logs that interrupted recoveries have left behind. A recovery raises the
+ * group's incarnation number, writes its log into the folder raft-before-<new incarnation>, and
+ * then swaps that folder with raft/. So a folder whose number exceeds the present log's
+ * `incarnation` was never swapped, and holds an unused log. */
 static void remove_unfinished(const char *directory, uint64_t incarnation) {
     DIR *stream = opendir(directory);
     if (stream == NULL) {

@@ -32,9 +32,10 @@ static enum error_code describe_loaded(struct replica *replica, uint64_t next_bo
     return ERROR_OK;
 }
 
-/* Opens the data directory. Passes 0 as the wall time, so that the directory's boot number (a
- * counter of its openings) rises by exactly one. recovery_replace_log relies on that to notice
- * whether the node has run in between. */
+/* Opens the data directory. Each opening raises the directory's boot number, normally at least to
+ * the wall time. This function passes 0 as the wall time, so that the number rises by exactly one.
+ * recovery_replace_log can then tell from the number whether the node has run since
+ * recovery_read_log read its log. */
 static enum error_code open_storage(const struct replica_options *options, struct storage *storage,
                                     struct error *error) {
     return storage_open(storage, options->directory, options->cluster, options->node,
@@ -92,8 +93,10 @@ static enum error_code store_state(const struct replica_options *options,
                                    const struct state *state, char ret_old_log[PATH_MAX],
                                    struct error *error) {
     struct buffer bytes;
-    /* Add 2 to the last index, so that the configuration's index is above 1 even if the old log is
-     * empty. members.c takes a configuration at index 1 for that of a bootstrap. */
+    /* The new log begins with a snapshot whose index follows the old log's last index. Add 2
+     * instead of 1, so that the index of the Raft configuration (the list of nodes) is above 1 even
+     * if the old log is empty. members.c assumes that a configuration at index 1 was written by
+     * `noctuad bootstrap`. */
     struct raft_snapshot snapshot = {
         .index = held->last_log_index + 2,
         .term = (held->term > state->leader_term ? held->term : state->leader_term) + 1,

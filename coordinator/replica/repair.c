@@ -14,8 +14,9 @@
 #include "replica_private.h"
 
 #define REPAIR_EVERY_MS 1000
-/* The leader records in the Raft log at most this often that it has replaced a peer's damaged
- * state, because a bug may damage that state again and again. */
+/* When the leader replaces a peer's damaged state, it records that in the Raft log. This is the
+ * minimum time between two such entries for one peer, because a bug may damage the peer's state
+ * again and again. */
 #define RECORD_EVERY_MS 60000
 
 /* --- the damaged node --- */
@@ -45,9 +46,10 @@ void replica_take_replacement(struct replica *replica) {
         raft_last_applied(&replica->raft) < replica->replacement_log_index) {
         return;
     }
-    /* A damaged node skips the entries that it should apply. If it has already skipped an entry
-     * that is newer than the received state, discard that state; the leader has to send a newer
-     * state. */
+    /* While this node's state is damaged, the node skips committed entries instead of applying
+     * them. If it has already skipped an entry that is newer than the state that the leader sent,
+     * that state would lack the entry. So discard the received state; the leader has to send a
+     * newer one. */
     if (replica->changed_log_index <= replica->replacement_log_index &&
         replica_restore_state(replica, bytes->data, bytes->size_bytes)) {
         LOG_EVENT(STATE_REPLACED, LOG_U64("index", replica->state->applied_index));
@@ -106,7 +108,9 @@ void replica_repair_peer(struct replica *replica, struct peer *peer) {
         peer->unrecorded_index = replica->audit.index;
     }
     send_state(replica, peer);
-    peer->is_asked = false; /* begin another audit, which shows whether the repair has worked */
+    /* Compare the peer's state with the leader's again (audit.c), to see whether the repair has
+     * worked. */
+    peer->is_asked = false;
 }
 
 void replica_record_repair(struct replica *replica, struct peer *peer) {

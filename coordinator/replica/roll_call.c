@@ -6,8 +6,9 @@
 #include "base/text.h"
 #include "replica_private.h"
 
-/* How long to wait for peers. Only one of two nodes opens the connection between them, so this node
- * must wait until a peer's longest pause between attempts has passed. */
+/* How long a recovery waits to hear from peers that still run. In each pair of nodes, only one
+ * opens the connection. If that is the peer, this node must wait out the peer's longest pause
+ * between two attempts to connect. */
 #define ROLL_CALL_MS (PEERS_BACKOFF_MAX_MS + 1000)
 
 struct roll_call {

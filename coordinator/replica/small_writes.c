@@ -126,8 +126,9 @@ void replica_begin_writes(struct replica *replica) {
     if (!writes->is_wanted || replica_is_writing(replica)) {
         return;
     }
-    /* If the replica has failed, write nothing more, but still run an empty batch. Its completion
-     * resumes the operations that wait for a batch, in the usual way. */
+    /* After a fatal error of this node's Raft replica, write nothing more, but still run an empty
+     * batch of writes. When that batch ends, the operations that wait for a write are resumed in
+     * the usual way. */
     writes->wanted.high_water = writes->high_water;
     writes->under_way = replica->failed ? (struct small_batch){0} : writes->wanted;
     writes->wanted = (struct small_batch){0};
@@ -153,8 +154,9 @@ static struct small_batch *next_batch(struct replica *replica) {
     return &replica->writes.wanted;
 }
 
-/* Like next_batch, but later Raft messages and changes of the log wait until this batch is
- * durable. */
+/* Returns the batch that collects new disk writes, as next_batch does, and also makes later Raft
+ * messages and changes of the log wait until that batch is durable. This is for a new term, a vote,
+ * or a lower high-water mark (the highest acknowledged log index). */
 static struct small_batch *next_safeguard(struct replica *replica) {
     replica->writes.safeguard_batch = replica->writes.begun_count + 1;
     return next_batch(replica);

@@ -64,8 +64,9 @@ enum error_code snapshot_decode(const void *bytes, size_t size_bytes, struct sta
     size_t head_bytes = condition == SNAPSHOT_INTACT ? SNAPSHOT_HEAD_BYTES : 0;
     enum error_code code = codec_decode_state((const uint8_t *)bytes + head_bytes,
                                               size_bytes - head_bytes, into, error);
-    /* Every newer version writes a checksum. So in a snapshot without a checksum, an unknown field
-     * or value can't come from a newer version, and must be damage. */
+    /* An unknown field or value normally means that a newer version of Noctua wrote the snapshot.
+     * But every newer version writes a checksum. So if the snapshot has no checksum, the unknown
+     * field or value must be damage. */
     if (code == ERROR_UNSUPPORTED && condition == SNAPSHOT_UNCHECKED) {
         return error_set(error, ERROR_CORRUPT, "it has a field or value that no version writes");
     }

@@ -22,7 +22,9 @@ void replica_remember_snapshot(struct replica *replica, const struct raft_snapsh
 }
 
 void replica_renew_snapshot(struct replica *replica) {
-    raft_set_snapshot_threshold(&replica->raft, 1); /* machine_snapshot restores the threshold */
+    /* Make libraft take a snapshot as soon as one entry follows the last snapshot. machine_snapshot
+     * then restores the usual threshold. */
+    raft_set_snapshot_threshold(&replica->raft, 1);
 }
 
 void replica_discard_snapshots(struct replica *replica) {
@@ -47,8 +49,8 @@ bool replica_check_stored_snapshot(struct replica *replica, const struct raft_sn
     }
     LOG_EVENT(SNAPSHOT_DAMAGED, LOG_U64("log_index", read.log_index));
     replica_renew_snapshot(replica);
-    /* libraft takes a snapshot only if an entry follows the last snapshot, so append a barrier
-     * entry. */
+    /* A new snapshot must replace the damaged one, but libraft takes a snapshot only if a log entry
+     * follows the last snapshot. So append a barrier, an entry that changes nothing. */
     replica_barrier(replica, on_barrier, NULL);
     return false;
 }

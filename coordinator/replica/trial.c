@@ -1,4 +1,5 @@
-/* Copies a data directory for a trial start (see replica/trial.h). */
+/* Copies a data directory for a trial start, which runs the node's start-up code without touching
+ * the real data (see replica/trial.h). */
 #include "replica/trial.h"
 
 #include <dirent.h>
@@ -69,8 +70,9 @@ static enum error_code copy_file(const char *from, const char *to, bool is_wante
 
 struct copying {
     const struct trial *trial;
-    /* The disk space that open log segments take. It counts as free, because a start of the node
-     * truncates those segments to their content, or deletes them. */
+    /* The disk space taken by libraft's open segments, the preallocated log files raft/open-*. The
+     * check for free space counts it as free, because a starting node truncates those files to
+     * their content, or deletes them. */
     uint64_t reclaimed_bytes;
 };
 
@@ -82,9 +84,9 @@ static bool is_read_by_start(const char *name) {
 static enum error_code copy_folder(struct copying *copying, const char *from, const char *to,
                                    bool is_log, struct error *error);
 
-/* Copies one entry of a folder. `is_log` says that the folder is raft/. All other subfolders are
- * created empty, because they hold what a starting node doesn't read, such as the output of
- * programs. */
+/* Copies one file or subfolder of a node's data directory. `is_log` says that `from_folder` is
+ * raft/. Subfolders other than raft/ are created empty, because they hold what a starting node
+ * doesn't read, such as the output of programs. */
 static enum error_code copy_entry(struct copying *copying, const char *from_folder,
                                   const char *to_folder, const char *name, bool is_log,
                                   struct error *error) {
@@ -129,8 +131,9 @@ static enum error_code copy_folder(struct copying *copying, const char *from, co
     return code;
 }
 
-/* The copy of a running node's directory has no log. So mark the copy as the directory of a node
- * that joins a group, which may start without a log. */
+/* If the node is running, its data directory is copied for the trial start without the Raft log.
+ * This function marks such a copy as the directory of a node that is joining a group, because a
+ * joining node may start without a log. */
 static enum error_code forget_log(const struct trial *trial, struct error *error) {
     struct storage storage;
     uint64_t id = replica_node_id(trial->cluster, trial->node);
@@ -197,8 +200,9 @@ static enum error_code make_copy(const struct trial *trial, struct error *error)
 
 enum error_code trial_prepare(const struct trial *trial, struct error *error) {
     enum error_code code = make_copy(trial, error);
-    /* If the temporary folder's file system is unfit, return ERROR_UNAVAILABLE, so that the fault
-     * isn't blamed on the node's data directory. */
+    /* The copy of the data lies in a temporary folder. If that folder's file system lacks direct
+     * I/O or free space, return ERROR_UNAVAILABLE, so that the fault isn't blamed on the node's
+     * real data directory. */
     if (code == ERROR_OK && check_disk(trial->copy, trial->folder, 0, error) != ERROR_OK) {
         code = error->code = ERROR_UNAVAILABLE;
     }

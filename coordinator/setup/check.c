@@ -26,9 +26,13 @@
 #include "replica/trial.h"
 
 #define EXIT_WRONG 2
-#define EXIT_NOT_TRIED 3 /* the trial couldn't be made in this temporary folder */
+/* The exit status if the trial start of `--check-config` couldn't be run at all, for example
+ * because its temporary folder has no room for a copy of the data. */
+#define EXIT_NOT_TRIED 3
 #define CERTIFICATE_WARNING_DAYS 7
-/* Before each start, the systemd unit lets the node's user read the files in this directory. */
+/* The standard directory for the node's key and certificates. Before each start, the systemd unit
+ * makes these files readable for the node's user. So `--check-config` may read them as root, even
+ * if that user can't read them yet. */
 #define TLS_OF_UNIT "/etc/noctua/tls"
 
 bool node_become_owner(const char *directory) {
@@ -36,7 +40,8 @@ bool node_become_owner(const char *directory) {
     if (geteuid() != 0 || stat(directory, &status) != 0 || status.st_uid == 0) {
         return true;
     }
-    /* Like systemd, give the user its own groups, through which it may read its key. */
+    /* Switch to the directory's owner. As systemd does, also take on that user's supplementary
+     * groups, because the node's key may be readable only through one of them. */
     const struct passwd *entry = getpwuid(status.st_uid);
     gid_t group = entry != NULL ? entry->pw_gid : status.st_gid;
     return (entry != NULL ? initgroups(entry->pw_name, group) : setgroups(0, NULL)) == 0 &&
@@ -80,8 +85,9 @@ static int tell_not_tried(const struct noctuad *node, const char *why) {
     return EXIT_NOT_TRIED;
 }
 
-/* Runs the trial start in the child process, and returns the child's exit status. `folder` is an
- * empty temporary folder, which the parent removes afterwards. */
+/* Runs the node's start-up code on a copy of its data directory, to see whether a real start would
+ * work. This function runs in a child process, and returns the child's exit status. `folder` is an
+ * empty temporary folder for the copy, which the parent removes afterwards. */
 static int try_start(struct noctuad *node, const char *user, const char *folder) {
     struct node_config *config = &node->config;
     struct error error = {ERROR_OK, ""};
@@ -139,9 +145,10 @@ static bool wait_for_child(pid_t child, const sigset_t *signals, int *ret_status
     return ended == child;
 }
 
-/* Runs a trial start in a child process, with a temporary folder under `place`. The child exits
- * without closing its modules, whose threads may write to the copy until then. So the parent
- * removes the copy, and blocks signals until it has done so. */
+/* Runs a trial start of the node in a child process, on a copy of the data directory in a temporary
+ * folder under `place`. The child exits without closing its modules, so their threads may write to
+ * the copy until the exit. Therefore the parent removes the copy, and blocks signals until it has
+ * done so. */
 static int try_start_in_child(struct noctuad *node, const char *user, const char *place) {
     enum { OPEN_FOLDERS_MAX = 8 };
     static const int awaited[] = {SIGCHLD, SIGINT, SIGTERM, SIGHUP, SIGQUIT};
@@ -177,8 +184,9 @@ static int try_start_in_child(struct noctuad *node, const char *user, const char
                              : tell_failure(node, user, strsignal(WTERMSIG(status)));
 }
 
-/* Tries several places for the temporary folder, until a trial can be made in one of them. In a
- * container with a read-only file system, usually only /dev/shm is writable. */
+/* A trial start of the node needs a temporary folder for a copy of the data directory. This
+ * function tries several places for that folder, until one is usable. In a container with a
+ * read-only file system, usually only /dev/shm is writable. */
 static int try_start_somewhere(struct noctuad *node, const char *user) {
     const char *const places[] = {getenv("TMPDIR"), "/tmp", "/var/tmp", "/dev/shm"};
     for (size_t i = 0; i < ARRAY_LENGTH(places); i++) {

@@ -80,9 +80,10 @@ static enum error_code read_text(const char *path, char *text, size_t *ret_size_
     return code;
 }
 
-/* Checks that `path`, the value of the configuration's key `key`, is the subdirectory of that name
- * beside the configuration file. `noctuad install` usually runs as root, so the bundle (the
- * installation file that it unpacks) must not be able to direct its writes anywhere else. */
+/* Checks a directory into which `noctuad install` will write. `key` is the configuration's key that
+ * names the directory, such as `tls`, and `path` is its value. The directory must be called `key`,
+ * and lie beside the configuration file. The command usually runs as root, so the bundle (the
+ * installation file that it unpacks) must not be able to direct the writes anywhere else. */
 static enum error_code check_is_beside(const struct work *work, const char *key, const char *path,
                                        struct error *error) {
     char beside[PATH_MAX];
@@ -276,7 +277,9 @@ static enum error_code write_targets(struct work *work, struct error *error) {
             }
             installation->has_written = true;
         } else {
-            (void)directory_sync(target->directory, NULL); /* an earlier run may have been killed */
+            /* The file is already installed. But the run that wrote it may have been killed before
+             * it synced the directory. */
+            (void)directory_sync(target->directory, NULL);
         }
     }
     if (replica_stage_of(installation->config.data) != REPLICA_STAGE_EMPTY) {
@@ -343,7 +346,8 @@ int install_bundle(const char *bundle_path, const char *config_path) {
         bundle_parse(text, size_bytes, &tree, &work.bundle, &work.installation.config, &error) !=
             ERROR_OK) {
         /* The message shows only the first line of the path, because a person may have passed the
-         * bundle's whole text, with its key, in place of the file's name. */
+         * installation file's whole text, with the node's private key, in place of the file's
+         * name. */
         char name[SHOWN_NAME_SIZE] = "";
         (void)TEXT_APPEND(name, "%s", path == NULL ? "standard input" : path);
         name[strcspn(name, "\n")] = '\0';

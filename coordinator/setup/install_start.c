@@ -17,8 +17,9 @@
 
 #define UNIT "noctuad.service"
 #define LOOK_EVERY_MS 200
-/* How long `noctuad install` keeps watching a started node that waits for its peers. A running peer
- * tries to connect at least every 2 s, and `first_start` needs two rounds of contact. */
+/* How long `noctuad install` keeps watching a started node that waits for its peers. The time must
+ * let the node finish its start if the peers are already running: a peer tries to connect at least
+ * every 2 s, and a node's first start needs two rounds of contact with its peers. */
 #define PEERS_WITHIN_MS 6000
 #define START_WITHIN_MS 120000
 #define OUTPUT_SIZE 2048

@@ -118,8 +118,9 @@ void node_spare_own_ports(struct node_config *config, bool is_locked) {
                     replica_stage_of(config->data) != REPLICA_STAGE_OTHER;
     bool is_found = (is_locked || may_wait) && find_node(config, is_locked, pid);
     for (size_t i = 0; i < ARRAY_LENGTH(ports); i++) {
-        /* If the directory is locked but /proc doesn't show the node, as when it runs in another
-         * container, assume that the node has all of its ports open. */
+        /* Set the port to 0 if the running node listens on it, so that the trial start doesn't fail
+         * on that port. If the data directory is locked but /proc doesn't show the node, as when it
+         * runs in another container, assume that the node listens on all of its ports. */
         if (is_found ? listens_on(pid, *ports[i]) : is_locked) {
             *ports[i] = 0;
         }

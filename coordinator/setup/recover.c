@@ -34,7 +34,8 @@ struct work {
     struct held_log held; /* held.state is NULL while the data directory is empty */
     struct recover_source source;
     struct error error;
-    const char *advice; /* follows the error's message, or is NULL */
+    /* Advice for the person, which is printed after the error's message; or NULL. */
+    const char *advice;
 };
 
 /* --- the source --- */
@@ -182,8 +183,9 @@ static enum error_code ask_person(struct work *work) {
                : error_set(&work->error, ERROR_CANCELLED, "the answer wasn't yes");
 }
 
-/* Replaces the node's log with that of the new group. An empty data directory is first initialized
- * as for a joining node, which gives it an empty log to replace. */
+/* Founds the new group of a recovery, by replacing the node's Raft log. If the data directory is
+ * empty, there is no log to replace. The directory is then first initialized as for a node that
+ * joins a group, which gives it an empty log. */
 static enum error_code make_group(struct work *work) {
     const struct recover_source *source = &work->source;
     const struct command_recover recover = {.copy_wall_ms = source->wall_ms,
@@ -219,8 +221,8 @@ static enum error_code prepare(struct work *work, bool *ret_is_due) {
         return ERROR_OK;
     }
     if (request->backup == NULL && work->held.votes_alone) {
-        /* A second `noctuad recover` also ends here if the first one was interrupted after it had
-         * replaced the log. */
+        /* This case also occurs if an earlier `noctuad recover` was interrupted after it had
+         * replaced the log: the node is then already a new group of one. */
         (void)printf("Node %s is its group's only voter, so it needs no recovery, only a start.\n",
                      work->options.node);
         return ERROR_OK;

@@ -22,16 +22,18 @@
 /* How many of the larger S3 objects from before a sudden drop in size are examined, at most. The
  * same number of objects is used for the median that gives a backup's usual size. */
 #define LARGER_MAX (S3_NEWEST_MAX - 1)
-/* An object counts as "much larger" than another if the other is below this percentage of its size.
- * If `min_size` is a percentage, that percentage is used instead. */
+/* The threshold for a sudden drop in the size of backups: one S3 object counts as "much larger"
+ * than another if the smaller object has less than this percentage of the larger object's size. If
+ * the spec's `min_size` is a percentage, that percentage is used instead. */
 #define STEP_PERCENT 50
-/* The interval at which a backup is due is divided into S3_SLOT_COUNT time slots. Objects count as
- * frequent if at least FREQUENT_SLOTS slots have one, and as a continuous stream if at least
- * STREAM_SLOTS slots do. */
+/* The scheduled interval between two backups is divided into S3_SLOT_COUNT time slots. S3 objects
+ * count as arriving frequently if an object was written in at least FREQUENT_SLOTS of the slots,
+ * and as a continuous stream if one was written in at least STREAM_SLOTS of them. */
 #define FREQUENT_SLOTS 4
 #define STREAM_SLOTS 56
-/* A backup's S3 object counts as empty if it is no larger than an empty tar archive (this size),
- * and also below 1% of the size of the earlier, larger objects. */
+/* The size of an empty tar archive. After a sudden drop in the size of a service's backups, the new
+ * S3 objects count as empty if they are no larger than this, and also below 1% of the size of the
+ * objects before the drop. */
 #define EMPTY_BYTES 10240
 /* The assumed interval between full backups, if the listing has only one full backup among
  * incremental ones. */
@@ -43,15 +45,15 @@ struct sampled {
     const struct s3_class *class;
 };
 
-/* A summary of the objects from before a drop in size (a step) that are much larger than every
- * object since. */
+/* Describes a sudden drop in the size of a service's backups. It summarizes the S3 objects from
+ * before the drop that are much larger than every object since. */
 struct larger {
     uint64_t top_bytes; /* the size of the largest object since the drop */
     uint32_t count;
     uint64_t newest_wall_ms, oldest_wall_ms;
     uint64_t size_bytes; /* the median */
-    /* The median interval between the backups that these objects belong to, or 0 if they all belong
-     * to one backup. */
+    /* The median interval between the large backups from before a drop in size. A backup may
+     * consist of several S3 objects; this is 0 if all the large objects belong to one backup. */
     uint64_t pace_ms;
 };
 
@@ -163,9 +165,10 @@ static bool is_much_larger(const struct spec_backup *backup, uint64_t size_bytes
     return than_bytes * 100 < size_bytes * percent;
 }
 
-/* Summarizes the objects in `sample` that are much larger than `top_bytes`. sample[0] must be the
- * newest of them. Objects that were written within half of the scheduled interval between backups
- * count as parts of one backup. */
+/* Summarizes the large S3 objects from before a drop in the size of backups. `top_bytes` is the
+ * size of the largest object since the drop, and only objects that are much larger than that are
+ * included. sample[0] must be the newest such object. Objects that were written within half of the
+ * scheduled interval between backups count as parts of one backup. */
 static struct larger gather_larger(const struct spec_backup *backup, const struct sampled *sample,
                                    size_t count, uint64_t top_bytes) {
     struct larger larger = {.top_bytes = top_bytes,
@@ -208,8 +211,9 @@ static enum backup_doubt judge_step(const struct spec_backup *backup,
     if (without_ms <= half_period_ms || !is_behind_pace(without_ms, larger->pace_ms)) {
         return BACKUP_NO_DOUBT;
     }
-    /* A few large objects are normally just outliers. But if they are the oldest objects in the
-     * listing, they may be the last of a series whose earlier members have expired. */
+    /* If only a few S3 objects are much larger than the newest backups, they are normally just
+     * outliers. But if they are the oldest objects in the listing, they may be the last of a series
+     * of good backups whose earlier objects have expired. */
     bool are_first = larger->oldest_wall_ms - listing->oldest_wall_ms <= half_period_ms;
     if (!are_alike) {
         bool were_backups = larger->pace_ms != 0 ||
@@ -219,8 +223,9 @@ static enum backup_doubt judge_step(const struct spec_backup *backup,
                    ? BACKUP_HIDDEN
                    : BACKUP_NO_DOUBT;
     }
-    /* Don't warn about shrinking if `min_size` isn't a percentage above 0, because the spec then
-     * states which sizes are acceptable. Don't warn about a few outliers either. */
+    /* The backups have become much smaller. Don't warn about that if the spec's `min_size` is
+     * anything but a percentage above 0, because the spec then states which sizes are acceptable.
+     * Don't warn either if the larger objects were only a few outliers. */
     if (backup->min_size_percent == 0 || !(are_first || larger->count > LARGER_MAX / 2)) {
         return BACKUP_NO_DOUBT;
     }
@@ -234,8 +239,9 @@ static enum backup_doubt judge_step(const struct spec_backup *backup,
     return were_all_larger && is_empty ? BACKUP_EMPTIED : BACKUP_SHRUNK;
 }
 
-/* Searches for drops in size, from the newest object to the oldest. Fills in `ret` for the first
- * drop that suggests broken backups or, if none does, for the oldest drop. */
+/* Searches a service's backups for sudden drops in size, from the newest S3 object to the oldest.
+ * Fills in `ret` for the first drop that suggests broken backups or, if none does, for the oldest
+ * drop. */
 static void find_step(const struct spec_backup *backup, const struct s3_listing *listing,
                       uint64_t wall_ms, struct backup_facts *ret) {
     struct sampled *sample = allocate_zeroed(sizeof(struct sampled[SAMPLE_MAX]));

@@ -14,12 +14,13 @@
 
 #define SEARCHES_AT_ONCE 16
 #define LOOK_EVERY_MS 100
-/* Pending reads are abandoned when none of the finder's reads has succeeded for this long. A fixed
- * timeout for each read wouldn't work, because many reads may be queued behind Route 53's rate
- * limit. */
+/* The finder reads zones, replica sets and latches to learn where services run. It abandons its
+ * pending reads when none of its reads has succeeded for this long. A fixed timeout for each read
+ * wouldn't work, because many reads may be queued behind Route 53's rate limit. */
 #define SILENCE_MS 5000
-/* Results count as fresh for this long after the finder was last busy. The time isn't counted from
- * the start of the searches, because they may take longer than this. */
+/* The finder's results (the region in which each service runs) count as fresh for this long after
+ * its last search has ended. The time isn't counted from the start of the searches, because they
+ * may take longer than this. */
 #define FRESH_MS 3000
 
 /* Indexes into search->reads. The indexes below ZONE_MAX are the service's zones. */
@@ -47,8 +48,9 @@ struct finder {
     struct poller poller;
     struct driver *drivers[TARGET_KIND_COUNT];
     struct search *searches[SERVICE_MAX];
-    /* Incremented when a caller wants fresh results and the existing ones are too old. Searches
-     * from an earlier round are then repeated for such callers. */
+    /* A counter that rises when a caller of finder_find wants fresh results and the existing
+     * results are too old. Each search stores the value with which it began. A search with an older
+     * value is repeated for a caller who wants fresh results. */
     uint64_t round;
     uint64_t busy_ms;  /* when a search was last under way */
     uint64_t heard_ms; /* when a read last succeeded */
@@ -195,8 +197,9 @@ static bool reads_are_over(const struct search *search) {
 
 static void on_answered(void *context, const struct dns_answers *answers);
 
-/* Queries DNS for the next address record in a zone whose reading didn't show where users go. Ends
- * the search if no such record is left. */
+/* Continues the search for a service's region by asking name servers. This is needed for a zone
+ * that couldn't be read, or in which the latch chooses between the records. Queries the next
+ * address record in such a zone, or ends the search if no such record is left. */
 static void ask_next_record(struct search *search) {
     assert(search->phase == SEARCH_ASKS && search->asking == NULL);
     const struct spec_service *spec = spec_of(search);

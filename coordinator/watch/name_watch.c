@@ -9,8 +9,9 @@
 #include "base/allocate.h"
 #include "driver/target_of.h"
 
-/* A zone is read for name_watch_survey at most this often, so that a script that repeats a dry run
- * can't use up the provider's rate limit. */
+/* The minimum time between two reads of a zone by name_watch_survey, which checks a service's DNS
+ * names before an adoption. The limit keeps a script that repeats a dry run from using up the DNS
+ * provider's rate limit. */
 #define READ_GAP_MS 1000
 
 /* One zone of one service. */
@@ -122,11 +123,12 @@ static void on_looked_up(void *context, const struct zone_questions *questions) 
     wake_waiters(watched->watch);
 }
 
-/* Listing a zone from its first record, instead of from the service's records, costs no extra
- * request if the whole zone fits into one reply. So a zone is listed from its start until it turns
- * out to need several replies and its apex (the name of the zone itself) is known. While any
- * service is moving, extra requests must be avoided, so only zones that are known to fit are listed
- * from their start. */
+/* Chooses where the next listing of a zone begins: at the zone's first record, which reveals its
+ * apex (the name of the zone itself), or at the service's records. Beginning at the first record
+ * costs no extra request if the whole zone fits into one reply. So that is the choice until the
+ * apex is known and the zone has turned out to need several replies. While any service is moving,
+ * extra requests must be avoided, so only zones that are known to fit are listed from their first
+ * record. */
 void name_watch_ask_for_listing(struct name_watch *watch, uint32_t service, uint32_t zone,
                                 struct zone_target *target) {
     const struct watched *watched = watch_zone(watch, service, zone);
@@ -203,8 +205,9 @@ static void read_zone(struct watched *watched) {
     read->watched = watched;
     watched->read = read;
     watched->next_read_ms = now_ms + READ_GAP_MS;
-    /* A user is waiting for this survey, so list even a large zone from its first record, although
-     * that costs one more request. */
+    /* A person is waiting for this check of the service's DNS names. So list even a large zone from
+     * its first record, which reveals the zone's own name (its apex), although that costs one more
+     * request. */
     watched->is_large = false;
     target_of_zone(poller_state(&watch->poller), watched->service, watched->zone, &read->target);
     name_watch_ask_for_listing(watch, watched->service, watched->zone, &read->target.zone);

@@ -13,7 +13,8 @@
 
 enum {
     REPORT_MAX = 4,
-    /* The limit on failed requests in one check, and on unanswered queries to one name server. */
+    /* A check of the self-test fails after this many failed requests. A name server is given up
+     * after this many unanswered queries in a row. */
     TRY_MAX = 4,
     RETRY_MS = 250,
     /* The pause between two requests to a rate-limited API. The driver's rate limiter allows one
@@ -79,7 +80,9 @@ struct selftest {
     bool is_at_record;
     char doomed_text[DRIVER_FENCE_MAX];
 
-    struct driver_blob states[2]; /* the record as it was read in its versions 0 and 1 */
+    /* The self-test's TXT record as the driver read it after its creation ([0]) and after its first
+     * change ([1]). Later changes state one of these as the value that they expect to find. */
+    struct driver_blob states[2];
     char change_id[DRIVER_CHANGE_ID_MAX];
     uint64_t changed_ms, answered_ms;
     struct asked_server servers[ZONE_SERVER_MAX];
@@ -111,9 +114,9 @@ static struct driver_target fence_target(const struct selftest *test) {
                                   .zone = {.spec = test->plan.zone, .is_background = true}};
 }
 
-/* Returns a target that presents the record of the test `id` to the driver as if it were a fence
- * (the TXT record that guards a zone's changes). This is needed to create and delete the record,
- * because drivers can create and delete only fences. */
+/* Returns a driver target for creating or deleting the TXT record ID.FENCE, which the self-test
+ * with this `id` changes. Drivers can create and delete only fences (the TXT records that guard a
+ * zone's changes), so the target presents the record as if it were a fence. */
 static struct driver_target record_target(const struct selftest *test, const char *id) {
     struct driver_target target = fence_target(test);
     target.zone.spec.fence_name[0] = '\0';
@@ -257,8 +260,9 @@ static void send_change(struct selftest *test, const struct driver_target *targe
     driver_send(driver_of(test), target, change, on_sent, test);
 }
 
-/* Sends the deletion of one of a test's two TXT records. The change leaves `fence_form` unset, so
- * the deletion succeeds only if the record is still exactly as a test wrote it. */
+/* Sends the deletion of one of a self-test's two TXT records. The change doesn't pass on the form
+ * in which the record was read (`fence_form`). So the deletion succeeds only if the record is still
+ * exactly as a test wrote it, and nobody has edited its TTL or values. */
 static void send_deletion(struct selftest *test) {
     const struct driver_target target = doomed_target(test);
     send_change(test, &target, &(struct driver_change){.fence_before = test->doomed_text});
@@ -370,17 +374,18 @@ static void judge_deletion(struct selftest *test, const struct driver_reading *r
     }
 }
 
-/* Checks that the test's domain already exists. A DNS name exists as soon as there is any record
- * below it, and wildcards don't apply to names that exist (RFC 4592). So if only a wildcard
- * answered for the domain, creating the test's records below it would stop the domain from
- * resolving for its users. */
+/* Checks that the domain below which the self-test creates its TXT records already exists. A DNS
+ * name exists as soon as there is any record below it, and wildcards don't apply to names that
+ * exist (RFC 4592). So if only a wildcard answered for the domain, creating the test's records
+ * would stop the domain from resolving for its users. */
 static void judge_domain(struct selftest *test, const struct driver_reading *reading) {
     bool exists = zone_listing_has_domain(reading->zone.listing, test->plan.domain);
     end_check(test, exists ? SELFTEST_PASSED : SELFTEST_NO_DOMAIN, "");
 }
 
-/* Schedules the next poll for the change. The pause is a tenth of the time since the change, within
- * fixed bounds, so that a measured delay is overstated by only about 10%. */
+/* Schedules the next look at whether the self-test's DNS change has reached the name servers. The
+ * pause is a tenth of the time since the change, within fixed bounds, so that the measured delay is
+ * overstated by only about 10%. */
 static void poll_again(struct selftest *test) {
     uint64_t pause_ms = (poller_now_ms(&test->poller) - test->changed_ms) / 10;
     pause_ms = pause_ms < 2 * PACE_MS ? 2 * PACE_MS : pause_ms;
@@ -452,8 +457,9 @@ static enum selftest_finding ask_servers(struct selftest *test) {
     }
     const struct zone_servers *servers = zone_servers_learn(driver_of(test), &target.zone);
     if (servers == NULL && test->check == SELFTEST_SYNC) {
-        /* Don't query the configured DNS server before the provider reports that all its name
-         * servers have the change, because the configured server might cache the old answer. */
+        /* This node is configured to query one DNS server instead of the zone's own name servers.
+         * That server might cache the old answer, so don't query it before the provider reports
+         * that all its name servers have the change. */
         return SELFTEST_NOT_RUN;
     }
     bool is_open = false;

@@ -90,9 +90,9 @@ conclude(struct watched *watched, enum served_result result, const char *format,
     const struct service *service = &state_of(watched)->services[watched->service];
     bool is_urgent = service->outage.began_wall_ms != 0 || execution_is_moving(&service->execution);
     uint64_t pause_ms = poller->options.every_ms;
-    /* Retry sooner if users aren't served, or if DNS gave no usable answer. Don't do so after an
-     * inconclusive request: a site may block the nodes permanently, and shouldn't get extra
-     * requests because of that. */
+    /* Test the URL again sooner if users aren't served, or if DNS gave no usable answer. Don't
+     * hurry if the HTTP request was sent but didn't show whether users are served: a site may block
+     * the nodes permanently, and shouldn't get extra requests because of that. */
     bool hurries = result == SERVED_NO || !watched->round.has_requested;
     /* Outside an outage or a move, store a new bad result only if a second try also fails, so that
      * one lost packet doesn't put a warning into a healthy `status`. */
@@ -127,9 +127,10 @@ static void on_requested(void *context, const struct url_finding findings[URL_FA
     const struct spec_public_url *url = &spec_of(watched)->public_url;
     enum url_family family = url_deciding_family(findings);
     bool is_in_active = watched->round.leads_to_active[family];
-    /* Whether this node's earlier requests have succeeded is relevant only if this request went to
-     * the same place. Those requests (url_watch.c) went to the record's values in the spec or, if
-     * there is no record, to the URL's host. */
+    /* A failed request for `public_url` says more about the users if this node's regular requests
+     * (url_watch.c) used to succeed. But that history counts only if both went to the same place.
+     * The regular requests go to the DNS record's values in the spec or, if there is no record, to
+     * the URL's host. */
     enum url_history before =
         is_in_active || url->record[0] == '\0'
             ? url_watch_history(watched->watch->regions, watched->service, watched->moment.active)
@@ -171,10 +172,10 @@ static bool is_wanted(const struct watched *watched, const struct spec_record *r
            url_record_leads_users(spec_of(watched), record, family);
 }
 
-/* Returns true if the test can go on to request the URL after this DNS answer. Normally the answer
- * must match the active region. For an alias, any values are accepted, because its target has many
- * addresses and may match no region. An empty answer is accepted only for an AAAA record, because
- * users then fall back to IPv4. */
+/* Returns true if a DNS answer is good enough for the test of `public_url` to go on to the HTTP
+ * request. Normally the answer must match the active region. For an alias record, any values are
+ * accepted, because the alias's target has many addresses and may match no region. An empty answer
+ * is accepted only for an AAAA record, because users then fall back to IPv4. */
 static bool is_usable(const struct spec_record *record, const struct dns_answers *answers) {
     if (answers->values[0] == '\0') {
         return text_equal(record->type, "AAAA");
@@ -264,8 +265,9 @@ static struct served_facts no_result_yet(const struct service *service) {
         .result = SERVED_NOT_YET, .epoch = service->epoch, .active = service->active};
 }
 
-/* Returns the watch's entry for the service, and creates the entry if necessary. If the entry is
- * out of date, its result is discarded and any test under way is cancelled. */
+/* Returns the entry that holds the service's test of `public_url`, and creates the entry if
+ * necessary. If the spec or the service's epoch, active region or outage has changed since the
+ * entry was made, its result is discarded and any test under way is cancelled. */
 static struct watched *follow_service(struct served_watch *watch, uint32_t index) {
     const struct service *service = &poller_state(&watch->poller)->services[index];
     struct watched *watched = watch->services[index];

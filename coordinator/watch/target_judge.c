@@ -48,18 +48,19 @@ static bool judge_fence(const struct state *state, const struct service *service
         (void)snprintf(finding->words, sizeof finding->words,
                        "the config is older than the forced one (%.150s): the old side is up",
                        reading->fence);
-        /* The members that answered are those that the forced config left out (the old side). Don't
-         * advise `noctuactl adopt`, which would make Noctua accept these members as the valid
-         * replica set. All writes that the other members have acknowledged since the forced config
-         * would then be lost. */
+        /* An earlier move forced a config on the replica set, and the members that have answered
+         * now are those that it left out (the old side). Don't advise `noctuactl adopt`, which
+         * would make Noctua accept these members as the valid replica set. All writes that the
+         * other members have acknowledged since the forced config would then be lost. */
         finding->facts.remedy = TARGET_REMEDY_INVESTIGATE;
         finding->facts.of_old_side = true;
         return false;
     }
     if (state->recovery.index != 0 && fence.incarnation < state->incarnation &&
         !execution_is_open(&service->execution)) {
-        /* The group was founded anew, but its adoption of the service ended without replacing the
-         * lost group's fence, for example because the adoption was cancelled. */
+        /* A recovery has founded this group anew, but the target still has the fence of the group
+         * from before the recovery. The new group's adoption of the service ended without replacing
+         * that fence, for example because the adoption was cancelled. */
         (void)TEXT_COPY(finding->words,
                         "the fence is still the lost group's, so that group could make changes");
         finding->facts.remedy = TARGET_REMEDY_ADOPT;
@@ -210,8 +211,9 @@ void target_judge_reading(const struct state *state, uint32_t s, uint32_t target
     if (elsewhere != NONE_INDEX) {
         (void)TEXT_COPY(finding->points_to, state->spec.regions[elsewhere].name);
         if (finding->facts.is_newer) {
-            /* Don't advise a repair: the zone's fence shows a later move than the group knows of,
-             * so the records are right and the state is out of date. */
+            /* The records point to a region that isn't the active one in the group's state. But the
+             * zone's fence shows a later move than the group knows of, so the records are right and
+             * the state is out of date. Don't advise a repair of the records. */
             return;
         }
         describe_elsewhere(&target->zone, records, finding);

@@ -13,15 +13,15 @@ void target_judge_reading(const struct state *state, uint32_t s, uint32_t target
                           const struct driver_target *target, const struct driver_reading *reading,
                           struct inspection *finding);
 
-/* Fills in the finding for a target whose read has failed. Normally the finding only reports that
- * failure. But a failed read must not hide that a zone's records point to the wrong region, so
- * there are two special cases.
+/* Fills in the finding for a target (zone, replica set or latch) whose read has failed. Normally
+ * the finding only reports that failure. But a failed read must not hide that a zone's records
+ * point to the wrong region, so there are two special cases.
  *
  * If the previous finding (`before`, or NULL) showed records that point to the wrong region, and no
  * operation can have changed them since, the previous finding is kept.
  *
- * Otherwise, if the last move's step `dns` for this zone didn't end as done, the new finding says
- * that the records may still point to another region. */
+ * Otherwise, if the last move's step `dns` for this zone didn't end in success, the new finding
+ * says that the records may still point to another region. */
 void target_judge_failure(const struct state *state, uint32_t s, uint32_t target_index,
                           const struct inspection *before, const struct error *error,
                           struct inspection *finding);

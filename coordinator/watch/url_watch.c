@@ -12,8 +12,8 @@
 
 #define REQUESTS_MAX 8 /* the limit on concurrent requests */
 
-/* A region in which the request for `public_url` fails is tried again after at most this time, so
- * that `noctuactl ready` soon shows when the fault has been fixed. */
+/* The longest pause before a failed request for `public_url` is repeated in a region. It is short,
+ * so that `noctuactl ready` soon shows when the fault has been fixed. */
 #define FAILING_AGAIN_MS 10000
 
 /* If a node's requests for `public_url` keep failing for this long while the service has no outage,
@@ -21,8 +21,9 @@
  * failures no longer show that users are affected. */
 #define DISTRUST_AFTER_MS (UINT64_C(10) * 60 * 1000)
 
-/* Records whether a particular request from this node has succeeded before. The record is kept
- * across moves and changes of the spec. */
+/* Records whether this node's request for one `public_url` at one destination has succeeded before.
+ * That helps to judge whether a later failure also affects users. The information is kept across
+ * moves and changes of the spec. */
 struct history {
     uint64_t id;               /* a hash of the request and its destination (identify_request) */
     uint64_t failing_since_ms; /* 0 unless the last request failed while there was no outage */
@@ -270,8 +271,9 @@ static void drop_trials(struct url_watch *watch, bool goes_on) {
 }
 
 /* Replaces the trials (the URL tests of each service in each region) if the spec has changed. The
- * poller also calls this after a change of leader. The trials are kept then, because a new leader
- * must know whether its earlier requests succeeded, to judge its later ones (served_watch.c). */
+ * poller also calls this function after a change of leader, but the trials are kept then. If this
+ * node has become the leader, it needs to know whether its earlier requests succeeded, to judge
+ * whether a failed request means that users aren't served (served_watch.c). */
 static void forget_old_spec(struct poller *poller) {
     if (!poller_has_current_spec(poller)) {
         drop_trials((struct url_watch *)poller, true);

@@ -11,7 +11,8 @@ struct recover_request {
     bool is_confirmed;  /* --yes */
 };
 
-/* The state from which the new group is made. */
+/* The state from which `noctuad recover` or `noctuad restore` founds a new group. It comes from the
+ * node's own log or from a backup. */
 struct recover_source {
     struct state *state;
     uint64_t wall_ms;            /* events after this time are missing from the state */
@@ -19,7 +20,8 @@ struct recover_source {
     char backup_node[NAME_SIZE]; /* the node that took the backup */
 };
 
-/* Carries the request out, starts the node if systemd can do that, and returns the exit status. */
+/* Runs `noctuad recover` or `noctuad restore`, which makes this node a new group of one node. Then
+ * starts the node if systemd can do that, and returns the exit status. */
 int node_recover(struct noctuad *node, const struct recover_request *request);
 
 /* Prints a summary of the state from which the new group would be made, and its age. */

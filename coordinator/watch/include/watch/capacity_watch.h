@@ -20,8 +20,8 @@ struct capacity_watch;
  * closes the drivers. */
 struct capacity_watch *capacity_watch_create(const struct poller_options *options,
                                              struct driver *const drivers[TARGET_KIND_COUNT]);
-/* From now on, whenever `watch` reads a workload, it tells `quotas` which AWS vCPU quota limits
- * that workload. */
+/* Connects the two pollers: from now on, whenever `watch` reads a workload (such as an ECS
+ * service), it asks `quotas` to read the AWS vCPU quota that limits that workload. */
 void capacity_watch_share_pools(struct capacity_watch *watch, struct vcpu_watch *quotas);
 /* Fills in `ret` with the latest reading of one capacity (a workload such as an ECS service) in one
  * region. `service`, `capacity` and `region` are indexes in the current spec. ret->read_ms is 0 if

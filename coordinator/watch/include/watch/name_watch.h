@@ -30,10 +30,11 @@ void name_watch_take(struct name_watch *watch, const struct zone_view *view);
 
 typedef void (*name_survey_cb)(void *context);
 
-/* Reads and examines the service's zones now. The callback is called exactly once, when the
- * findings are complete or after NAME_SURVEY_MS, and never from inside this call. While any service
- * is moving, no zone is read, because the DNS provider limits the rate of requests, and the move's
- * requests must not be delayed. */
+/* Reads the service's zones now, and looks for problems with its DNS names; name_watch_find returns
+ * the warnings. The callback is called exactly once, when the warnings are complete or
+ * NAME_SURVEY_MS has passed, and never from inside this call. While any service is moving, no zone
+ * is read, because the DNS provider limits the rate of requests, and the move's requests must not
+ * be delayed. */
 void name_watch_survey(struct name_watch *watch, uint32_t service, name_survey_cb on_done,
                        void *context);
 

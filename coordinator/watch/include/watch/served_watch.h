@@ -17,9 +17,10 @@ struct served_watch *served_watch_create(const struct poller_options *options,
                                          const struct url_client *client,
                                          const struct url_watch *regions,
                                          struct driver *const drivers[TARGET_KIND_COUNT]);
-/* Fills in the latest result for the service with this index in the spec. A result is discarded
- * when the spec, the leader, the service's epoch (move number) or its active region changes, and
- * when an outage begins or ends. So the result never dates from before such an event. */
+/* Fills in `ret` with the result of the latest test of whether a service's users are being served.
+ * `service` is an index in the spec. A result is discarded when the spec, the leader, the service's
+ * epoch (move number) or its active region changes, and when an outage begins or ends. So the
+ * result never dates from before such an event. */
 void served_watch_find(const struct served_watch *watch, uint32_t service,
                        struct served_facts *ret);
 
