@@ -15,7 +15,8 @@
 #define ENDPOINTS_DEFAULT "127.0.0.1:7601"
 #define LISTED_SIZE 128
 
-/* The groups that have saved settings. */
+/* The groups whose settings (the nodes' addresses and a user's certificate) are saved on this
+ * machine, each in a subdirectory of `root`. */
 struct saved {
     char root[PATH_MAX];
     /* The groups' names as a list, such as "prod, staging". The list is cut off if it is too
@@ -41,9 +42,9 @@ enum error_code settings_root(char ret_path[PATH_MAX], struct error *error) {
                                     "HOME isn't set, so there is no place for a group's settings");
 }
 
-/* Returns true if `root` has a directory for the group `name`. The directory's files aren't checked
- * on purpose: if a group with a missing file were ignored, commands meant for it would go to the
- * only other saved group. */
+/* Returns true if the directory of saved settings, `root`, has a subdirectory for the group `name`.
+ * The files in it are deliberately not checked. If a user has two groups, and one were ignored
+ * because of a missing file, commands meant for that group would go to the other. */
 static bool is_saved(const char *root, const char *name) {
     char path[PATH_MAX] = "";
     return text_is_name(name, NAME_SIZE - 1) && TEXT_APPEND(path, "%s/%s/", root, name) &&
@@ -76,10 +77,11 @@ bool settings_lack_certificate(const struct options *options) {
                : !tls_directory_may_hold(options->tls, TLS_KIND_USER);
 }
 
-/* Chooses a saved group, and stores its directory in settings->directory. Leaves that field empty
- * if the default settings apply. `group` is the group that the user has named, or NULL.
- * `is_partly_given` is true if an option or environment variable already gives the nodes' addresses
- * or the certificate. */
+/* Chooses the group whose saved settings (the nodes' addresses and a user's certificate) noctuactl
+ * will use, and stores their directory in settings->directory. Leaves that field empty if no saved
+ * settings are to be used. `group` is the group that the user has named, or NULL. `is_partly_given`
+ * is true if an option or environment variable already gives the nodes' addresses or the
+ * certificate. */
 static enum error_code choose_group(const char *group, bool is_partly_given,
                                     struct settings *settings) {
     struct saved saved = {.count = 0};

@@ -28,17 +28,18 @@ struct settings {
     struct error error;
 };
 
-/* Returns the directory that holds each group's saved settings. That directory may not exist
- * yet. */
+/* Stores in ret_path the directory that has a subdirectory of saved settings for each group,
+ * normally ~/.config/noctua. The directory may not exist yet. */
 enum error_code settings_root(char ret_path[PATH_MAX], struct error *error);
 
 /* Returns true if it is certain that the chosen TLS directory has no user certificate that this
  * user could use. Call this after settings_find. */
 bool settings_lack_certificate(const struct options *options);
 
-/* Fills in options->endpoints and options->tls if they are unset, and sets
- * options->settings_origin. A failure isn't returned but stored in options->settings_error, because
- * it matters only to commands that contact the group. */
+/* Finds the nodes' addresses (options->endpoints) and the certificate's directory (options->tls),
+ * unless the command line has set them. Sets options->settings_origin to a sentence that says where
+ * both came from, or to NULL if the command line gave both. A failure isn't returned but stored in
+ * options->settings_error, because it matters only to commands that contact the group. */
 void settings_find(struct options *options, struct settings *settings);
 
 #endif

@@ -5,7 +5,7 @@
  *
  * One JSON document, with a row for each service, tracks the progress. A row's `state` starts as
  * "planned", "skipped", "released" or "waits", and is updated from the leader's later answers.
- * explain/adoption.h describes the states. */
+ * explain/adoption.h describes the states in those later answers. */
 #include <stdio.h>
 #include <unistd.h>
 
@@ -145,8 +145,8 @@ static int begin_adoption(struct session *session, json_t *row) {
     return is_lost ? status : EXIT_DONE;
 }
 
-/* Updates the row of an unfinished adoption from the matching row in the leader's answer
- * (`progress`). Returns true if the row's state has changed. */
+/* `row` describes a service whose adoption is unfinished. Updates the row from the leader's latest
+ * list of adoptions, `progress`. Returns true if the row's state has changed. */
 static bool take_progress(json_t *row, const json_t *progress) {
     const json_t *now = NULL;
     for (size_t i = 0; i < json_array_size(progress); i++) {
@@ -167,7 +167,8 @@ static bool take_progress(json_t *row, const json_t *progress) {
 }
 
 /* Polls the leader and updates the document until the adoptions have ended, or until the time limit
- * of --wait has passed. Returns an exit code. */
+ * of --wait has passed. If all services can be moved, and only some targets' fences are still
+ * missing, it also stops after QUIET_MS without progress. Returns an exit code. */
 static int follow(struct session *session, json_t *document) {
     const struct options *options = session->options;
     uint64_t began_ms = clock_boottime_ms(&clock_system), changed_ms = began_ms;
@@ -248,8 +249,9 @@ int run_adopt_all(const struct options *options) {
         return complain_with(EXIT_USAGE, "adopt takes --to, --skip and --plan-hash with a SERVICE. "
                                          "With --all, it finds each service's region");
     }
-    /* Send no request ID. The ID isn't needed to repeat `adopt --all` safely, because the group's
-     * state shows which adoptions an earlier run began. */
+    /* Send no request ID (--id), by which the group would recognise a repeated command. `adopt
+     * --all` is safe to repeat without an ID, because the group's state shows which adoptions an
+     * earlier run began. */
     own.id = NULL;
     int status = ask_for_plan(&session, &document);
     status = status == EXIT_DONE ? confirm_and_adopt(&session, document) : status;

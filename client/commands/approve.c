@@ -12,8 +12,9 @@
 #include "core/limits.h"
 #include "views/views.h"
 
-/* The maximum age of the `status` on which an approval is based. An approval overrules a rejection,
- * so an older `status` could make us overrule a rejection that we haven't seen. */
+/* The maximum age of the leader's `status` document when an approval is sent. An approval overrules
+ * an earlier rejection of the move. With an older document, this command could miss that another
+ * operator has just rejected the move, and overrule that operator. */
 #define STATUS_FRESH_MS 1000
 #define NAMES_SIZE (SERVICE_MAX * (NAME_SIZE + 2))
 
@@ -33,8 +34,9 @@ static json_t *find_row(const json_t *rows, const char *key, const char *value) 
     return NULL;
 }
 
-/* Builds the list `approvals` from the table of services in `status`. This is for a leader that
- * runs version 0.4.0, whose `status` has no such list. */
+/* A leader that runs version 0.4.0 sends a `status` without the key `approvals`, which lists the
+ * failovers that wait for approval. Builds that list for `region` from the table of services in
+ * `status`. */
 static json_t *approvals_in_table(const json_t *status, const char *region) {
     json_t *rows = json_array();
     size_t i;
@@ -62,7 +64,8 @@ static json_t *ask_status(struct session *session, int *ret_result) {
 }
 
 /* Returns the rows {name, to, epoch, lag_ms, may_not} of the services that wait for approval to
- * leave `region`, or NULL if `status` lists none. */
+ * leave `region`, or NULL if `status` lists none. `may_not`, if set, says why this user isn't
+ * allowed to approve the move. */
 static json_t *waiting_in(const json_t *status, const char *region) {
     return json_object_get(find_row(json_object_get(status, "approvals"), "region", region),
                            "services");
@@ -204,16 +207,17 @@ static int approve(struct session *session, json_t *row, const json_t *status) {
     return answer_finish(&answer);
 }
 
-/* What approve_all carries from one service to the next: the latest `status`, and whether the group
- * still answers. */
+/* The state that approve_all keeps while it approves one service after another. `status` is the
+ * leader's latest status document, which was requested at `asked_ms`. */
 struct approving {
     json_t *status;
     uint64_t asked_ms;
-    int silence; /* the exit code of the request that wasn't answered, or EXIT_DONE */
+    int silence; /* EXIT_DONE, or the exit code of a request that the group didn't answer */
 };
 
-/* Approves one service, after fetching `status` again if the last one is too old. Sends nothing
- * once a request has gone unanswered. Returns an exit code. */
+/* Approves the failover of the service in `row`, after fetching `status` again if the last copy is
+ * too old. Sends nothing if the group has failed to answer an earlier request. Returns an exit
+ * code. */
 static int approve_next(struct session *session, struct approving *approving, json_t *row) {
     uint64_t now_ms = clock_boottime_ms(&clock_system);
     if (is_forbidden(row)) {
@@ -289,8 +293,9 @@ int run_approve_from(const struct options *options) {
     struct options own = *options;
     struct session session = {.options = &own};
     int result = EXIT_INTERNAL;
-    /* Send no request ID. The ID isn't needed to repeat `approve --from` safely, because the
-     * group's status shows which moves an earlier run approved. */
+    /* Send no request ID (--id), by which the group would recognise a repeated command. `approve
+     * --from` is safe to repeat without an ID, because the group's status shows which moves an
+     * earlier run approved. */
     own.id = NULL;
     json_t *status = ask_status(&session, &result);
     if (result == EXIT_DONE) {

@@ -70,9 +70,10 @@ static int fetch(struct session *session, struct buffer *file) {
 
 /* --- writing --- */
 
-/* Checks that the file at `path`, if there is one, may be overwritten. A mistyped file name must
- * not destroy a spec, a key, or another group's backup. A backup of this group, a damaged backup,
- * and an empty file (such as mktemp creates) may be overwritten. */
+/* Checks that a new backup of the group `cluster` may overwrite the file at `path`, if there is
+ * one. A mistyped file name must not destroy a spec, a key, or another group's backup. Only a
+ * backup of this group, a backup that is damaged or has a newer format, and an empty file (such as
+ * mktemp creates) may be overwritten. */
 static enum error_code check_replaceable(const char *path, const char *cluster,
                                          struct error *error) {
     struct stat status;

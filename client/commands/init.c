@@ -114,8 +114,9 @@ static void choose_admin(struct init *init) {
 
 /* --- writing --- */
 
-/* Creates any missing parent directories, and then the temporary directory (`draft`). The temporary
- * name begins with a dot, so it can't be mistaken for the name of a saved group. */
+/* Creates any missing parents of directory->path, and then the temporary directory (`draft`) that
+ * will later be renamed to that path. The temporary name begins with a dot, so that in
+ * ~/.config/noctua it can't be mistaken for a group's saved settings. */
 static enum error_code begin_directory(struct new_directory *directory, struct error *error) {
     char draft[PATH_MAX] = "";
     int parent_length = 0;
@@ -164,8 +165,8 @@ static enum error_code save(const struct new_directory *directory, const char *n
     return code;
 }
 
-/* Issues the node's certificate, and loads its TLS files into init->bundle.tls. The caller frees
- * their texts, also after a failure. */
+/* Issues the node's certificate, and loads the node's TLS files into init->bundle.tls. The caller
+ * must free the `text` of each of those files, even after a failure. */
 static enum error_code issue_node(struct init *init, const struct init_node *node,
                                   struct error *error) {
     char directory[PATH_MAX];
@@ -274,9 +275,10 @@ static enum error_code write_drafts(struct init *init, struct error *error) {
     return code != ERROR_OK ? code : write_settings(init, error);
 }
 
-/* Writes both directories and gives them their final names, or removes them after a failure.
- * Signals are blocked meanwhile, so that Ctrl-C can't leave temporary directories behind. The work
- * is short, so the delay doesn't matter. */
+/* Writes the two directories of `noctuactl init`, one with the group's files and one with the
+ * admin's settings, under temporary names. Then gives them their final names, or removes them after
+ * a failure. Signals are blocked meanwhile, so that Ctrl-C can't leave temporary directories
+ * behind. The work is short, so delaying a signal doesn't matter. */
 static enum error_code write_all(struct init *init, struct error *error) {
     sigset_t all, before;
     (void)sigfillset(&all);

@@ -8,7 +8,7 @@
 #include "commands.h"
 
 #define INIT_PORT_DEFAULT 7600
-#define INIT_PORT_COUNT 3 /* a node listens on its port, and on the next two */
+#define INIT_PORT_COUNT 3 /* a node uses three consecutive ports: peers, operators, HTTP */
 #define INIT_ADDRESS_SIZE (CONFIG_HOST_SIZE + 8)
 
 struct init_node {
@@ -26,7 +26,7 @@ struct init_group {
     uint32_t region_count;
     struct config_address control[CONFIG_CONTROL_MAX];
     uint32_t control_count;
-    const char *image; /* NULL unless the nodes run in Kubernetes */
+    const char *image; /* the container image, or NULL unless the nodes run in Kubernetes */
 };
 
 /* Fills in `group` from the command line, and validates it. If standard input is a terminal,
@@ -46,8 +46,8 @@ void init_write_config(const struct init_group *group, const struct init_node *n
 void init_write_values(const struct init_group *group, const struct init_node *node,
                        const struct bundle *bundle, struct buffer *out);
 void init_write_secrets(const struct bundle *bundle, struct buffer *out);
-/* Appends the initial spec. `key_name` is the name of a secret file. A commented-out line of the
- * spec suggests that file as the TSIG key, which signs updates to the user's own name server. */
+/* Appends the initial spec. The spec has a commented-out line `key: file:NAME` for the TSIG key,
+ * which signs updates to the user's own name server. `key_name` is the NAME in that line. */
 void init_write_spec(const struct init_group *group, const char *key_name, struct buffer *out);
 
 #endif

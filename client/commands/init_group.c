@@ -219,8 +219,8 @@ static enum error_code check_regions(struct init_group *group, struct error *err
  * endpoints of AWS STS in two regions where the group has no node. Chooses none unless all of the
  * group's regions are in AWS's standard partition. */
 static void choose_control(struct init_group *group) {
-    /* These regions are enabled in every AWS account. The list is long enough to leave two regions
-     * even if every node is in a different one of them. */
+    /* The candidate regions for control hosts. All are enabled in every AWS account. A region with
+     * a node is skipped, so the list has two more entries than a group can have nodes. */
     static const char *const regions[NODE_MAX + CONTROL_DEFAULT_COUNT] = {
         "eu-central-1", "ca-central-1", "us-east-2",  "eu-west-2", "ap-northeast-1", "eu-north-1",
         "us-west-1",    "eu-west-3",    "ap-south-1", "sa-east-1", "ap-southeast-2"};
@@ -302,8 +302,8 @@ static enum error_code tell_of_end(struct error *error) {
     return error_set(error, ERROR_INVALID, "the input ended, and nothing was written");
 }
 
-/* Repeats the question until `take` accepts the answer. An empty answer stands for the default,
- * `usual`. */
+/* Repeats the question until the function `take` accepts the answer and stores it in `group`. An
+ * empty answer stands for the default, `usual`. */
 static enum error_code ask(const char *question, const char *usual, take_function *take,
                            struct init_group *group, struct error *error) {
     for (;;) {

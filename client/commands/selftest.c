@@ -43,9 +43,9 @@ static void view_test_report(const json_t *report, FILE *out) {
     table_show(table, out);
 }
 
-/* Prints the report. Its notes are printed separately, as error messages, because they name the
- * zone and quote the DNS provider, while the report itself must be safe to paste into a public bug
- * report. */
+/* Prints the selftest's report, which must be safe to paste into a public bug report. The `notes`
+ * in the leader's answer name the zone and quote the DNS provider, so they are printed separately,
+ * as error messages. */
 static void show_report(const struct options *options, const struct answer *answer) {
     const json_t *notes = json_object_get(answer->document, "notes");
     for (size_t i = 0; i < json_array_size(notes); i++) {
@@ -109,8 +109,9 @@ int run_selftest(const struct options *options) {
         answer_show(options, &plan, view_test_plan);
     } else {
         view_test_plan(plan.document, output_for_words(options));
-        /* Send back the domain of the plan, so that the test uses the record names that the user
-         * saw even if the spec changes in the meantime. */
+        /* The leader's plan names the domain in which the test creates its records. Put that domain
+         * into the request, so that the test uses the record names that the user saw even if the
+         * spec changes in the meantime. */
         request.domain = request_text(field_text(plan.document, "domain"));
         bool goes = options->yes || ask_to_type(options, "yes", "begin");
         plan.status = goes ? follow_test(&session, &request) : EXIT_CANCELLED;

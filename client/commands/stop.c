@@ -14,9 +14,10 @@
 
 #define WAIT_DEFAULT_MS 300000
 #define LOOK_EVERY_MS 250
-/* The node is safe to stop only after no obstacle has been found for this long. The leader
- * considers a node's report current for 2 s, so after this time every other voter must have sent a
- * report since `prepare-stop` began. */
+/* `prepare-stop` declares a node safe to stop only after it has found no obstacle for this long.
+ * Each node sends the leader a report every second, and a voter whose last report is 2 s old is an
+ * obstacle. So after STEADY_MS without an obstacle, every other voter must have sent a report since
+ * `prepare-stop` began. */
 #define STEADY_MS 3000
 /* To tell whether a node has caught up, its reported log index is compared with the index that the
  * leader had this many polls ago. The leader's current index would be too strict, because the
@@ -42,7 +43,7 @@ struct stop_wait {
 
 /* Sends a request to the leader, and returns true if it succeeded. `ret_document` may be NULL. On
  * failure, the reason is stored in `why`. If the user lacks permission, the reason is also printed
- * and wait->failure is set, which ends the wait. */
+ * and wait->failure is set, which makes `prepare-stop` give up. */
 static bool ask_leader(struct stop_wait *wait, Noctua__Request *request, json_t **ret_document,
                        char why[GUESS_SIZE]) {
     bool is_command = request->body_case != NOCTUA__REQUEST__BODY_QUERY;
@@ -56,8 +57,9 @@ static bool ask_leader(struct stop_wait *wait, Noctua__Request *request, json_t 
         wait->failure = error.code == ERROR_DENIED ? complain(&error) : EXIT_DONE;
         return false;
     }
-    /* A leader that runs the first release doesn't support the query `runs`. Such a leader runs no
-     * runbooks either, so treat its NOT_SUPPORTED as an empty answer. */
+    /* A leader with the first release of Noctua answers NOT_SUPPORTED to the query `runs`, which
+     * lists the runs of runbooks. Such a leader can't be running a runbook either, so treat that
+     * answer as an empty list. */
     int status = text_equal(reply->error_code, "NOT_SUPPORTED") && !is_command
                      ? EXIT_DONE
                      : (int)reply->exit_code;
@@ -118,7 +120,8 @@ static struct stop_obstacle look(struct stop_wait *wait) {
     return found;
 }
 
-/* Prints each obstacle only the first time that it is found. */
+/* Prints the reason why the node can't be stopped yet, unless an earlier poll has already printed a
+ * reason with the same cause and subject. */
 static void tell(struct stop_wait *wait, const struct stop_obstacle *found) {
     for (uint32_t i = 0; i < wait->told_count; i++) {
         if (wait->told[i].cause == found->cause &&

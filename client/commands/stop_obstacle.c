@@ -32,8 +32,9 @@ static bool votes(const json_t *row) {
     return !has(row, "role", "joining") && !has(row, "role", "not added");
 }
 
-/* Checks for the obstacles that waiting can't remove: the node is unknown, or the group has too few
- * voters. `own` is the entry of `node` in `rows`, or NULL. */
+/* Checks for the reasons not to stop `node` that waiting can't remove: the node is unknown, or the
+ * group has too few voters. `rows` is the leader's list of nodes, and `own` is the entry of `node`
+ * in that list, or NULL. */
 static struct stop_obstacle check_group(const json_t *rows, const json_t *own, const char *node) {
     const char *names[NODE_MAX];
     uint32_t voters = 0;
@@ -56,14 +57,15 @@ static struct stop_obstacle check_group(const json_t *rows, const json_t *own, c
     return none;
 }
 
-/* Checks that the voting node in `row`, which is to keep running, is healthy and has applied the
- * log up to `applied_index`. The role "follower" isn't enough, because the leader still shows that
- * role for a few seconds after a node's last report. So the voter must also have a working
- * connection to the leader and a current report. */
+/* Before one node is stopped, the other voters must be able to carry on without it. Checks that the
+ * voter in `row` is healthy and has applied the log up to `applied_index`. The role "follower"
+ * doesn't prove health, because the leader still shows that role for a few seconds after a node has
+ * gone silent. So the voter must also have a working connection to the leader, and must have
+ * reported to the leader recently (`behind_ms` is 0). */
 static struct stop_obstacle check_voter(const json_t *row, uint64_t applied_index) {
     const char *name = field_text(row, "name");
     if (field_true(row, "disk_is_full")) {
-        /* A node with a full disk stops as soon as its log needs a new segment. */
+        /* A node with a full disk stops as soon as its Raft log needs a new segment file. */
         return obstacle(STOP_DISK_FULL, name,
                         "the disk of %s is full: make room in its data directory", name);
     }

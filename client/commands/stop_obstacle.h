@@ -28,19 +28,20 @@ enum stop_cause {
     STOP_MOVE_OPEN,
     STOP_FAILOVER_PENDING,
     STOP_PROGRAM_RUNS,
-    /* The node is the leader, and there is no other obstacle. */
+    /* The node to be stopped is the leader, and nothing else prevents stopping it. */
     STOP_LEADS,
     STOP_STILL_LEADS, /* `prepare-stop` has failed to hand the leadership over */
 };
 
 struct stop_obstacle {
     enum stop_cause cause;
-    char subject[64]; /* the node or service that is in the way, or "" */
+    char subject[64]; /* the node or service that prevents the stop, or "" */
     char words[GUESS_SIZE];
 };
 
-/* Returns the first obstacle to stopping `node`. Every other voter must have applied the log up to
- * `applied_index`. Nodes report once a second, so pass an index that the leader had a while ago. */
+/* Returns the first reason why `node` can't be stopped now, or the cause STOP_SAFE if there is
+ * none. Every other voter must have applied the log up to `applied_index`. Nodes report their index
+ * to the leader only once a second, so pass an index that the leader had a while ago. */
 struct stop_obstacle stop_find_obstacle(const struct stop_documents *documents, const char *node,
                                         uint64_t applied_index);
 

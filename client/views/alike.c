@@ -8,8 +8,8 @@
 #include "base/text.h"
 #include "views.h"
 
-#define ALIKE_MIN 3      /* rows are merged only if at least this many are alike */
-#define TABLE_ROWS_MAX 8 /* a table with at most this many services is never merged */
+#define ALIKE_MIN 3      /* the fewest alike rows that `status` merges into one line */
+#define TABLE_ROWS_MAX 8 /* up to this many services, `status` shows each in its own row */
 
 /* Describes how to merge the rows of one array in the status document. */
 struct merging {
@@ -29,9 +29,10 @@ static bool concerns_are_alike(const json_t *a, const json_t *b) {
     return json_is_integer(json_object_get(a, "alike")) && agree(a, b, "alike");
 }
 
-/* Adjusts the advice in a row that shows the same concern for several services. If one noctuactl
- * command handles all services at once, the row advises that command. Otherwise, if the advised
- * command names one service, the row's text says that the command is only for that service. */
+/* `merged` is one line of `status` that shows the same concern for several services, and `row` is
+ * one of those concerns. Adjusts the command that the line advises. If one noctuactl command
+ * handles all the services at once, the line advises that command. Otherwise, if the advised
+ * command names one service, the line's text says that the command is only for that service. */
 static void take_concern(json_t *merged, const json_t *row) {
     const char *service = field_text(row, "service");
     const char *text = field_text(row, "text");
@@ -56,8 +57,9 @@ static bool services_are_alike(const json_t *a, const json_t *b) {
            agree(next_a, next_b, "obstacle");
 }
 
-/* The merged row shows the worst case of its services: the highest epoch (move number), the longest
- * replication lag, and the longest expected time until users are served. */
+/* Adds the service in `row` to `merged`, a row of the status table that stands for several
+ * services. `merged` shows the worst case of its services: the highest epoch (move number), the
+ * longest replication lag, and the longest expected time until users are served. */
 static void take_service(json_t *merged, const json_t *row) {
     static const char *const numbers[] = {"epoch", "lag_ms"};
     for (size_t i = 0; i < ARRAY_LENGTH(numbers); i++) {
@@ -71,7 +73,9 @@ static void take_service(json_t *merged, const json_t *row) {
     }
 }
 
-/* Merges the alike rows in one array of the document. Returns true if the array became shorter. */
+/* In the array of the status document that `how` names, replaces each set of at least ALIKE_MIN
+ * alike rows with a single row, named "NAME and N more". Returns true if the array became
+ * shorter. */
 static bool merge(json_t *document, const struct merging *how) {
     json_t *rows = json_object_get(document, how->list);
     json_t *merged_rows = json_array();
@@ -107,8 +111,9 @@ static bool merge(json_t *document, const struct merging *how) {
     return is_shorter;
 }
 
-/* For each region from which several failovers wait for approval, prints the command that approves
- * them all, unless the summary already shows that command. */
+/* For each region that several services are waiting for approval to leave, prints the command that
+ * approves all those failovers. Skips a command that the summary sentence of `status` already
+ * shows. */
 static void offer_approvals(const json_t *document, FILE *out) {
     const char *offered = field_text(json_object_get(document, "summary_parts"), "command");
     size_t i;

@@ -83,7 +83,8 @@ static const struct column service_columns[] = {
     {0},
 };
 
-/* Prints a note for each service that has no data, or whose data covers only part of the period. */
+/* Prints a note for each service for which the report has no data, or has data for only part of the
+ * period that it covers. */
 static void say_reach(const struct page *page, const json_t *services) {
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *row = json_array_get(services, i);
@@ -123,9 +124,9 @@ static struct table table_of_objectives(const json_t *services) {
     return table;
 }
 
-/* Returns true only if the leader says explicitly that the outage's end wasn't verified, by a
- * request for `public_url` or by a name server's answer. A leader with an older version omits the
- * key `verified`. */
+/* Returns true if the leader says explicitly that the outage's end wasn't verified: neither a
+ * request for `public_url` nor a name server's answer confirmed that users were served again.
+ * Returns false if the key `verified` is missing, as it is from a leader with an older version. */
 static bool is_unverified(const json_t *outage) {
     return json_is_false(json_object_get(outage, "verified"));
 }
@@ -157,8 +158,8 @@ static const struct column outage_columns[] = {
     {"END", "ending", as_outage_ending},  {0},
 };
 
-/* Under each of these keys, a service has the counts of its good, bad and missed runbook runs. Each
- * key becomes one row of the table. */
+/* The keys under which a service's JSON object counts the good, bad and missed runs of its
+ * runbooks. Each key becomes one row of the report's table "Backups and drills". */
 static const char *const tally_keys[] = {"backups", "drills"};
 
 static const char *as_tally_key(struct cell *cell) {
@@ -400,8 +401,8 @@ static void say_objectives(const struct page *page, const json_t *document) {
     }
 }
 
-/* Writes to `words` a sentence about how the event affected the move. Returns false if this kind of
- * event is listed only in the appendix. */
+/* Writes to `words` a sentence for the post-mortem's main text, about how the event affected the
+ * move. Returns false for the kinds of events that only the post-mortem's appendix lists. */
 static bool describe_event(const json_t *event, char words[LINE_SIZE]) {
     const char *kind = field_text(event, "kind");
     const char *reason = field_text(event, "detail");

@@ -90,9 +90,10 @@ static bool triggers_scaling(const struct xml_document *reply, const struct xml_
     return action != NULL;
 }
 
-/* Whether a composite alarm has a suppressor that doesn't affect the alarm's state. A suppressor is
- * a second alarm that blocks only the first alarm's actions. It affects the state too only if the
- * first alarm's AlarmRule mentions it. */
+/* Whether a composite alarm can be in the state ALARM while its owner has silenced it with a
+ * suppressor. A suppressor is a second alarm that blocks the composite alarm's actions. The
+ * suppressor changes the composite alarm's state, which is what Noctua reads, only if the AlarmRule
+ * mentions the suppressor too. */
 static bool state_ignores_suppressor(const struct xml_document *reply,
                                      const struct xml_node *alarm) {
     const char *suppressor = xml_child_text_or_empty(reply, alarm, "ActionsSuppressor");

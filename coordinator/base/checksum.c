@@ -39,8 +39,9 @@ bool checksum_append(struct buffer *text) {
 bool checksum_strip(const char *bytes, size_t *size_bytes) {
     char trailer[TRAILER_BYTES + 1];
     size_t text_bytes = 0;
-    /* The text ends at the first NUL or '#'. The checksum trailer begins with both characters, so
-     * it is still found if one of them is damaged. */
+    /* Find where the file's text ends and its checksum begins. The checksum begins with a NUL and a
+     * '#', and the text contains neither. Stopping at either character finds the checksum even if
+     * the other character is damaged. */
     while (text_bytes < *size_bytes && bytes[text_bytes] != '\0' && bytes[text_bytes] != '#') {
         text_bytes++;
     }
@@ -74,9 +75,9 @@ bool checksum_json_holds(const char *bytes, size_t size_bytes) {
     for (size_t i = 0; i < strlen(JSON_MARKER); i++) {
         other_bytes += i >= size_bytes || bytes[i] != JSON_MARKER[i];
     }
-    /* A file with a checksum begins with the text JSON_MARKER. If only one byte differs from that
-     * text, the file counts as damaged. If more bytes differ, the file never had a checksum, and is
-     * accepted. */
+    /* A file with a checksum begins with the text JSON_MARKER, but older versions wrote files
+     * without a checksum. If more than one byte differs from JSON_MARKER, the file never had a
+     * checksum, and is accepted. If only one byte differs, the file counts as damaged. */
     if (other_bytes > 1) {
         return true; /* no checksum */
     }

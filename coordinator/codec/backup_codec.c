@@ -48,7 +48,8 @@ static enum error_code hash(const uint8_t *bytes, size_t size_bytes,
                : error_set(error, ERROR_NO_MEMORY, "no memory to compute a backup's checksum");
 }
 
-/* Computes the seal, which is the checksum of the file's first three fields. It uses the correct
+/* Computes a backup file's seal: the checksum of its first three fields, which are the magic text
+ * ("noctua backup"), the format's version and the file's size. The computation uses the correct
  * magic text in place of the file's own. So a file whose seal matches is recognised as a backup
  * even if its magic text is damaged. */
 static enum error_code make_seal(const uint8_t *file, uint8_t digest[CODEC_BACKUP_CHECKSUM_BYTES],
@@ -158,7 +159,8 @@ static enum error_code check_whole(const uint8_t *file, size_t size_bytes, struc
     return code;
 }
 
-/* Copies a name from the file's head. Returns false if it is invalid, or isn't padded with NULs. */
+/* Copies the name of the group or node from a backup file's header. Returns false if the name is
+ * invalid, or isn't padded with NULs. */
 static bool get_name(const uint8_t *from, char name[NAME_SIZE]) {
     char padded[NAME_SIZE] = {0};
     memcpy(padded, from, strnlen((const char *)from, NAME_SIZE - 1));

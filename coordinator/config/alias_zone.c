@@ -77,7 +77,7 @@ static const struct suffix_zone gateway_table[] = {
     {".execute-api.ap-northeast-2.amazonaws.com", "Z20JF4UZKIW1U8"},
 };
 
-/* These services have the same hosted zone in all regions. */
+/* The hosted zone IDs of CloudFront and Global Accelerator, which don't depend on a region. */
 static const struct suffix_zone global_table[] = {
     {".cloudfront.net", "Z2FDTNDATAQYW2"},
     {".cloudfront.cn", "Z3RFFRIM2A3IF5"},

@@ -61,9 +61,10 @@ void bundle_write(const struct bundle *bundle, struct buffer *out) {
 
 /* --- parsing --- */
 
-/* Cleans the text in place, and checks that it looks like a complete bundle (the file that
- * `noctuactl init` writes for each node). An empty file, a file of another kind and a truncated
- * bundle each get their own error message. */
+/* Checks that the text looks like a complete bundle (the file that `noctuactl init` writes for each
+ * node). First normalises the text in place with saved_text_clean, and removes trailing white
+ * space. An empty file, a file of another kind and a truncated bundle each get their own error
+ * message. */
 static enum error_code check_frame(char *text, size_t *size_bytes, struct error *error) {
     struct text_flaw flaw;
     if (!saved_text_clean(text, size_bytes, &flaw)) {
@@ -88,9 +89,10 @@ static enum error_code check_frame(char *text, size_t *size_bytes, struct error 
     return ERROR_OK;
 }
 
-/* Turns the first error among the parser's findings into `error`. The findings may be about the
- * node's configuration, which is embedded in the bundle file. So `first_line`, the number of lines
- * before the embedded text, is added to the line number. */
+/* Stores in `error` the first error that a parser has reported in `findings`. The parser may have
+ * read only the node's configuration, which is embedded in the bundle file. `first_line` is the
+ * number of lines in the file before the parsed text. It is added to the error's line number, so
+ * that the message names a line of the whole file. */
 static enum error_code tell_of_finding(const struct spec_findings *findings, uint32_t first_line,
                                        struct error *error) {
     uint32_t i = 0;

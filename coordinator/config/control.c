@@ -1,5 +1,6 @@
-/* Finds out in which region a control target is, and warns about badly placed targets. A control
- * target is a host that a node probes to test its own network (see config/control.h). */
+/* Finds out in which region a control host is, and warns about badly placed control hosts. A
+ * control host (`target` in this file) is a host that a node probes to test its own network (see
+ * config/control.h). */
 #include "config/control.h"
 
 #include <inttypes.h>
@@ -23,7 +24,8 @@ bool control_is_aws_region(const char *name) {
     size_t length = strlen(name);
     bool ends =
         length > 5 && name[length - 2] == '-' && name[length - 1] >= '1' && name[length - 1] <= '9';
-    /* The second test accepts regions that are newer than the table of partitions. */
+    /* Also accept any name with the form of a region's name, because AWS may have added regions
+     * that aws_partition_find doesn't know. */
     return aws_partition_find(name) != NULL ||
            (ends && name[2] == '-' && strspn(name, "abcdefghijklmnopqrstuvwxyz-") == length - 1);
 }
@@ -55,12 +57,13 @@ static bool lies_in(const char *host, const char *region) {
     return false;
 }
 
-/* --- comparing a target with the known addresses of the regions --- */
+/* --- locating a control host by comparing it with each region's known addresses --- */
 
 struct search {
     const struct config_address *target;
-    /* Bitmasks of regions. `by_host` has the regions with a known address on the control host that
-     * is being located (`target`). `by_port` has those where the address's port matches too. */
+    /* Bitmasks of the regions in which the control host `target` may be located. A region is in
+     * `by_host` if one of its known addresses (of a check, DNS record, MongoDB member or node) has
+     * the same host as `target`. It is also in `by_port` if that address has the same port too. */
     uint32_t by_host, by_port;
 };
 
@@ -85,8 +88,9 @@ static void compare(struct search *search, const char *host, uint16_t port, uint
     }
 }
 
-/* A quick test of whether the URL's host begins with the name of the control host `target`. It
- * avoids parsing every URL for each of the node's reports, which would be slow. */
+/* Returns true if the URL's host begins with the name of the control host `target`. This cheap test
+ * lets the caller skip most URLs without parsing them. Speed matters because the search runs for
+ * each of the node's periodic reports to the leader. */
 static bool may_have_host(const char *url, const struct config_address *target) {
     const char *host = url + strcspn(url, "/");
     host += strspn(host, "/[");
@@ -167,9 +171,10 @@ static void compare_nodes(struct search *search, const struct node_config *confi
 }
 
 /* Returns a bitmask of the regions in which a control host (a host that a node probes to test its
- * own network) is located. If several regions have addresses on that host, as when all run on one
- * machine, the port decides. If several regions share both host and port, the address counts for
- * none of them. A region whose name appears in the host name always counts. */
+ * own network) is located. `search` says which regions have a known address on that host. If
+ * exactly one region has, the host is in that region. If several have, as when all regions run on
+ * one machine, a region counts only if it is the only one whose address also has the control host's
+ * port. In addition, a region whose name appears in the host name always counts. */
 static uint32_t conclude(const struct search *search, const struct spec *spec) {
     uint32_t regions = __builtin_popcount(search->by_host) == 1   ? search->by_host
                        : __builtin_popcount(search->by_port) == 1 ? search->by_port
@@ -191,7 +196,8 @@ static uint32_t find_regions(const struct config_address *target, const struct n
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct spec_service *service = &state->spec.services[s];
         compare_members(&search, &state->spec, &state->services[s].roster);
-        /* The names of the records, and the host of `public_url`, lead to the active region. */
+        /* The service's DNS names, and the host of its `public_url`, lead to the service's active
+         * region. So a control host with one of those names fails when that region does. */
         for (uint32_t i = 0; i <= service->record_count; i++) {
             const char *name =
                 i < service->record_count ? service->records[i].name : service->public_url.host;

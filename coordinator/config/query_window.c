@@ -10,15 +10,16 @@
 /* How a PromQL function's range argument, such as [5m], affects how long a bad sample matters. */
 enum range_use {
     RANGE_PROLONGS, /* one bad sample counts for the whole range, as in rate() */
-    RANGE_IGNORED,  /* only the newest samples count */
+    RANGE_IGNORED,  /* only the newest samples count, as in irate() */
     RANGE_SHORTENS, /* the check fails only if all samples of the range are bad */
 };
 
 struct scan {
     const struct check_source *source;
     const char *at;
-    /* True once the scan has passed a minus sign or a division. From then on, a higher value of a
-     * subexpression may lower the query's result. */
+    /* True once the scan has passed a minus sign or a division in the query. From then on, a higher
+     * value of a subexpression may lower the query's result, so it is unknown whether a range's
+     * minimum or its maximum is the healthiest sample. */
     bool may_be_inverted;
 };
 

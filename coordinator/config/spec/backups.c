@@ -109,8 +109,8 @@ static void read_min_size(const struct service_reader *s, const struct yaml_node
                           struct spec_backup *backup) {
     static const struct value_row share = {"min_size", VALUE_PERCENT, AT(min_size_percent)};
     backup->min_size_percent = 50;
-    /* An empty value keeps the default. An empty value must not become an error, because released
-     * versions of Noctua accept it. */
+    /* If the spec has `min_size:` without a value, keep the default. That must not become an error,
+     * because released versions of Noctua accept such a spec. */
     const char *text = yaml_is_null(node) ? NULL : reader_text(s, node, "min_size");
     if (text == NULL) {
         return;

@@ -11,9 +11,10 @@ static bool is_one_line(const char *text) {
     return text_is_line(text) && strchr(text, '\t') == NULL;
 }
 
-/* Appends a key to a dotted path, and converts an index such as "[0]" to ".0". Returns false if the
- * key has an empty component, or uses the syntax of JSONPath or jq. A path that is too long is
- * truncated here; read_value then reports the error, because the value no longer fits. */
+/* Appends a key to the path of a JSON field, such as "checks.0.status", and converts an index such
+ * as "[0]" to ".0". Returns false if the key has an empty component, or uses the syntax of JSONPath
+ * or jq. A path that is too long is silently truncated here. read_value reports that error later,
+ * when the path and its expected value don't fit into the check. */
 static bool extend_path(char path[JSON_FIELDS_SIZE], const char *key) {
     if (text_starts_with(key, "$.") || text_starts_with(key, "$[") || !is_one_line(key)) {
         return false;
@@ -55,8 +56,9 @@ static bool read_value(const struct service_reader *s, struct spec_check *check,
     return true;
 }
 
-/* Reads the fields of a mapping, recursing into nested mappings. `parent` is the mapping's path.
- * Returns false at the first error. The recursion is at most YAML_DEPTH_MAX deep. */
+/* Reads the JSON fields and expected values in a YAML mapping below a check's key `json`, recursing
+ * into nested mappings. `parent` is the dotted path of the mapping, or "" at the top. Returns false
+ * at the first error. The recursion is at most YAML_DEPTH_MAX deep. */
 static bool read_fields(const struct service_reader *s, struct spec_check *check,
                         const struct yaml_node *mapping, const char *parent) {
     if (mapping->kind != YAML_MAPPING || mapping->first == NULL) {

@@ -25,9 +25,10 @@ static const struct literal {
     {"on", NOTHING},
 };
 
-/* Searches the text for $NAME or ${NAME}, where NAME is a variable that other keys do expand:
- * `region`, `service` or one of the `inputs`. Other names are ignored, because they are probably
- * meant literally, like "$ref" in a JSON body. */
+/* Returns true if the text contains $NAME or ${NAME}, where NAME is a variable that Noctua expands
+ * elsewhere in a spec: `region`, `service` or one of a runbook's `inputs`. Stores NAME in `name`.
+ * Other names are ignored, because they are probably meant literally, like "$ref" in a JSON
+ * body. */
 static bool find_variable(const char *text, const struct yaml_node *inputs, char name[NAME_SIZE]) {
     for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
         const char *begin = at + 1 + (at[1] == '{');
@@ -109,9 +110,10 @@ void doubt_field(const struct yaml_node *node, const char *key, struct spec_find
                      "patterns here; test a field that has one right value",
                      name, node->text);
     }
-    /* Warn about a value such as "Bearer file:token". For headers that always hold secrets, such as
-     * Authorization, check.c has already reported this as an error, so don't warn after an
-     * error. */
+    /* Warn about a header value such as "Bearer file:token", which is sent literally: a secret is
+     * read only if `file:NAME` is the whole value. For headers that always hold secrets, such as
+     * Authorization, check.c has already reported such a value as an error. To avoid a second
+     * message, don't warn if the spec has any error. */
     if (text_equal(key, "headers") && blank != NULL && is_like_secret(blank + 1) &&
         findings->error_count == 0) {
         find_warning(findings, node,

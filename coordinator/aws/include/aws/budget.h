@@ -15,15 +15,16 @@
 
 #define AWS_BUDGET_BURST_MS 5000
 
-/* The priority of a request, highest first: a change, a read from which a change is computed, and
- * any other read. A request of lower priority must leave some tokens in the bucket for the higher
- * priorities. So no number of plain reads can delay a change for so long that the data behind the
- * change goes stale. */
+/* The priority of an AWS request in the rate limiter, highest first: a change, a read from which a
+ * change is computed, and any other read. A request of lower priority may not take the last tokens
+ * of a bucket, which are reserved for the higher priorities. So however many other reads there are,
+ * a change never waits so long that the data from which it was computed goes stale. */
 enum aws_need { AWS_NEED_CHANGE, AWS_NEED_READ_FOR_CHANGE, AWS_NEED_LOOK, AWS_NEED_COUNT };
 
-/* Identifies a token bucket of the rate limiter. All IAM roles of one account share a bucket.
- * `role` is "" for the node's own AWS identity. That identity also uses its account's bucket, once
- * aws_budget.own_account is known. */
+/* Identifies a token bucket of the rate limiter for AWS requests. `role` is the ARN of the
+ * request's IAM role, or "" for the node's own credentials. All roles of one AWS account share a
+ * bucket. The node's own credentials share their account's bucket too, once the node has learned
+ * that account's ID (aws_budget.own_account). */
 struct aws_quota {
     const struct aws_service *service;
     const char *role, *region;
@@ -32,11 +33,12 @@ struct aws_quota {
 /* A node's rate limiter for AWS requests, with a token bucket for each API, account and region. A
  * zeroed struct is ready for use. */
 struct aws_budget {
-    struct aws_bucket *buckets; /* a full bucket may be missing from this list */
+    struct aws_bucket *buckets; /* a linked list; a bucket that isn't in it counts as full */
     /* The ID of the AWS account that the node's own credentials belong to, or "" until a reply from
      * AWS has shown that ID. */
     char own_account[AWS_ACCOUNT_SIZE];
-    /* The requests of all drivers that wait for a token, oldest first (driver/aws/queue.h). */
+    /* The AWS requests that are waiting for a token of this rate limiter, oldest first. All drivers
+     * share this list (driver/aws/queue.h). */
     struct queued_request *waiting;
 };
 

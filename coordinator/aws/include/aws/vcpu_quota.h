@@ -11,7 +11,7 @@
 #include "core/limits.h"
 
 enum vcpu_kind {
-    VCPU_NONE,      /* no quota below applies: Spot or GPU instances, or outside AWS */
+    VCPU_NONE,      /* Spot or GPU instances, or outside AWS: no quota is read */
     VCPU_INSTANCES, /* on-demand EC2 instances of the standard families */
     VCPU_FARGATE,   /* on-demand Fargate tasks */
 };
@@ -29,12 +29,13 @@ struct vcpu_pool {
 
 enum vcpu_outcome {
     VCPU_READ,
-    VCPU_ONLY_DEFAULT, /* the account has no value of its own, so AWS's default applies */
+    VCPU_ONLY_DEFAULT, /* the account has no quota of its own, so AWS's default applies */
     VCPU_DENIED,       /* the IAM permission to read the quota is missing */
     VCPU_FAILED,
 };
 
-/* Unless the outcome is VCPU_READ, `vcpus` is VCPU_UNKNOWN. */
+/* Receives the result of vcpu_quota_ask. `vcpus` is the quota if the outcome is VCPU_READ, and
+ * VCPU_UNKNOWN otherwise. */
 typedef void (*vcpu_quota_cb)(void *context, enum vcpu_outcome outcome, uint32_t vcpus);
 
 struct aws_client;
@@ -44,8 +45,8 @@ struct aws_client;
 void vcpu_quota_ask(struct aws_client *client, const struct vcpu_pool *pool, bool asks_default,
                     vcpu_quota_cb on_read, void *context);
 
-/* Parses the body of a successful reply. Returns the quota in vCPUs, or VCPU_UNKNOWN if the body
- * has none. Does no I/O. */
+/* Parses the body of a successful reply from AWS Service Quotas. Returns the quota in vCPUs, or
+ * VCPU_UNKNOWN if the body has none. Does no I/O. */
 uint32_t vcpu_quota_read(const char *body, size_t size_bytes);
 
 #endif

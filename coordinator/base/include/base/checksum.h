@@ -15,9 +15,10 @@
  * must contain neither a NUL nor a '#'. */
 bool checksum_append(struct buffer *text);
 
-/* Verifies the checksum in a file's bytes, and returns false if the file is damaged. Otherwise sets
- * *size_bytes to the size of the text without the checksum. Bytes after the checksum are ignored,
- * because a file that is overwritten in place may keep the end of its former content. */
+/* Verifies the checksum that checksum_append has put into a file, and returns false if the file is
+ * damaged. Otherwise sets *size_bytes to the size of the text without the checksum. A file that has
+ * no checksum is accepted. Bytes after the checksum are ignored, because a file that is overwritten
+ * in place may keep the end of its former content. */
 bool checksum_strip(const char *bytes, size_t *size_bytes);
 
 /* Copies the text of a JSON object to `out`, and inserts "checksum" as its first member. The object

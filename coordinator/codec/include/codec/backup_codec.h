@@ -34,7 +34,7 @@
 struct backup_head {
     char cluster[NAME_SIZE];
     char node[NAME_SIZE]; /* the node that took the backup */
-    uint64_t wall_ms;     /* when it was taken, by that node's clock */
+    uint64_t wall_ms;     /* when the backup was taken, by the wall clock of `node` */
     uint64_t incarnation;
     uint64_t index; /* the last log entry that the state includes */
     uint32_t feature_level;

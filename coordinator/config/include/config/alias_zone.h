@@ -11,17 +11,18 @@
 
 #include "core/limits.h"
 
-/* Returns the hosted zone ID of the endpoint, or NULL if it is unknown. `dns_name` must be in lower
- * case, and may end with a dot. */
+/* Returns the Route 53 hosted zone ID of an AWS endpoint, such as a load balancer, or NULL if the
+ * ID is unknown. `dns_name` must be in lower case, and may end with a dot. */
 const char *alias_zone_find(const char *dns_name);
 
 /* The functions below are used only for warnings. The DNS names passed to them must be in lower
  * case, without a trailing dot. */
 
-/* Like alias_zone_find, but also knows the regional endpoints of API Gateway. A spec must still
- * state the IDs of those endpoints, because nodes with older versions can't derive them. */
+/* Returns the hosted zone ID of an AWS endpoint, like alias_zone_find, but also knows the regional
+ * endpoints of API Gateway. The result is only for checking an ID in the spec. A spec must still
+ * state the IDs of API Gateway's endpoints, because nodes with older versions can't derive them. */
 const char *alias_zone_expected(const char *name);
-/* Whether alias_zone_expected returns this id for some name. */
+/* Whether the ID is the hosted zone ID of any AWS endpoint that alias_zone_expected knows. */
 bool alias_zone_is_known(const char *zone_id);
 
 enum alias_target_kind {

@@ -17,7 +17,7 @@
 #define BUNDLE_TLS_COUNT 4
 #define BUNDLE_SECRET_MAX 16
 
-extern const char *const bundle_tls_names[BUNDLE_TLS_COUNT]; /* the first is the node's key */
+extern const char *const bundle_tls_names[BUNDLE_TLS_COUNT]; /* [0] is the private key's file */
 
 struct bundle_file {
     const char *name, *text;
@@ -30,12 +30,13 @@ struct bundle {
     uint32_t secret_count;
 };
 
-/* Returns true if the name is valid for a file in the directory `secrets`. A valid name is a plain
- * file name, never a path. */
+/* Returns true if the name is valid for a secret file of a node, which `file:NAME` refers to. A
+ * valid name is a plain file name, never a path. */
 bool bundle_is_secret_name(const char *name);
 
 void bundle_write(const struct bundle *bundle, struct buffer *out);
-/* Appends each file as an entry of a YAML mapping, indented by two blanks. */
+/* Appends each file to `out` as an entry of a YAML mapping, indented by two spaces. The entry's key
+ * is the file's name, and its value is the file's text. */
 void bundle_write_files(const struct bundle_file *files, uint32_t count, struct buffer *out);
 /* Appends the text with `indent` spaces before each line that isn't empty. Adds a final newline if
  * the text lacks one. */

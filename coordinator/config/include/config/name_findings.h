@@ -17,15 +17,15 @@
 #define NAME_FINDING_SIZE 320
 
 enum name_problem {
-    NAME_LEFT_BEHIND,   /* users are sent somewhere by a record set that no move changes */
-    NAME_REFUSED,       /* the provider would refuse a value of the spec */
+    NAME_LEFT_BEHIND,   /* a record that Noctua doesn't change on a move still directs users */
+    NAME_REFUSED,       /* the DNS provider would refuse a record's value in the spec */
     NAME_LEADS_NOWHERE, /* a value in the spec doesn't resolve to any address */
     NAME_NO_EFFECT,     /* a move would change the record, but not where users end up */
-    /* The DNS provider fails over on its own, without waiting for an approval or a step that the
-     * spec requires first. */
+    /* The DNS provider can send users to another region by itself, without waiting for an approval
+     * or a step that the spec requires before users are moved. */
     NAME_MOVES_EARLY,
-    /* The DNS provider fails over on its own. Unlike with NAME_MOVES_EARLY, that skips no approval
-     * or step that the spec requires. */
+    /* The DNS provider can send users to another region by itself. Unlike with NAME_MOVES_EARLY,
+     * the spec requires no approval or step that the provider would skip. */
     NAME_MOVES_ITSELF,
 };
 
@@ -41,17 +41,17 @@ struct name_findings {
     struct name_finding items[NAME_FINDING_MAX];
 };
 
-/* Adds a finding, unless the list already has one with the same text. A full list only counts it in
- * `left_out`. The text is sanitized to one line of valid UTF-8, so it can safely quote data from a
- * zone. */
+/* Adds a warning about a DNS name to the list, unless the list already has one with the same text.
+ * If the list is full, the warning is dropped and counted in `left_out`. The text is sanitized to
+ * one line of valid UTF-8, so it can safely quote data from a zone. */
 __attribute__((format(printf, 3, 4))) void name_findings_add(struct name_findings *findings,
                                                              enum name_problem problem,
                                                              const char *format, ...);
 /* Adds all findings of `from`, which may be NULL. */
 void name_findings_merge(struct name_findings *findings, const struct name_findings *from);
 
-/* Checks one record of a valid spec, and adds the findings that need no DNS look-up. `service` and
- * `record` are indexes in the spec. */
+/* Checks one DNS record of a valid spec, and adds to `findings` a warning for each problem that
+ * shows without a DNS look-up. `service` and `record` are indexes in the spec. */
 void spec_judge_record(const struct spec *spec, uint32_t service, uint32_t record,
                        struct name_findings *findings);
 

@@ -8,10 +8,10 @@
 
 #include "core/spec.h"
 
-/* Returns how long the query may keep failing after a burst of bad samples has ended. This is
- * normally the query's longest range, such as [5m]. A subquery's range is added to the ranges
- * inside it. Ranges inside recording rules aren't visible here, and count as 0. The result is at
- * most TIME_MAX_MS. */
+/* Returns how long a Prometheus check may keep failing after a burst of bad samples has ended,
+ * because its query still looks at those samples. This is normally the query's longest range, such
+ * as [5m]. A subquery's range is added to the ranges inside it. Ranges inside recording rules
+ * aren't visible here, and count as 0. The result is at most TIME_MAX_MS. */
 uint64_t query_window_ms(const struct check_source *source);
 
 #endif
