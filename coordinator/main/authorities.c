@@ -57,7 +57,8 @@ enum error_code node_check_authorities(const char *data, const struct tls_identi
                          "it names no CA, so an older version without bundles wrote it");
     }
     size_t text_bytes = size_bytes;
-    /* Unlike older files, this file is always written with a checksum, so a missing checksum means
+    /* checksum_strip accepts a file without a checksum, because older versions wrote some files
+     * that way. But the file `authorities` has always had a checksum, so a missing checksum means
      * damage. */
     if (code == ERROR_OK && (!checksum_strip(noted, &text_bytes) || text_bytes == size_bytes)) {
         code = error_set(error, ERROR_CORRUPT,

@@ -17,7 +17,9 @@
 
 #define LOOK_EVERY_MS 1000
 
-/* From on_timer until on_looked, the members below `work` belong to the pool's thread. */
+/* The state of the periodic check for changed certificate files. While look() is queued or running
+ * (from on_timer until on_looked), a thread of libuv's pool owns the members below `work`, and the
+ * main loop must not touch them. */
 struct certificate_watch {
     struct noctuad *node;
     uv_timer_t timer;
@@ -28,11 +30,12 @@ struct certificate_watch {
     enum { FILES_IN_USE, FILES_CHANGING, FILES_LOADED, FILES_REFUSED } result;
     struct tls_identity *loaded; /* set if `result` is FILES_LOADED */
     struct error error;          /* set if `result` is FILES_REFUSED */
-    struct tls_identity *noted;  /* a reference to the identity whose CAs were last recorded */
+    struct tls_identity *noted;  /* a reference to the last identity whose CAs were saved */
 };
 
-/* Checks whether the certificate files have changed, and loads them once they are stable. Runs on
- * the pool's thread, so it may read only those keys of the configuration that no reload changes. */
+/* Checks whether the certificate files have changed, and loads them once two calls in a row have
+ * found them the same. Runs on a thread of libuv's pool, so it may read only those keys of the
+ * node's configuration that a reload never changes. */
 static void look(uv_work_t *work) {
     struct certificate_watch *watch = work->data;
     const struct node_config *config = &watch->node->config;
@@ -58,14 +61,15 @@ static void look(uv_work_t *work) {
             (void)TEXT_APPEND(watch->error.message, ". If that is intended, reload the node");
         }
     }
-    /* Files that changed while they were read may have been a mixture of old and new ones. */
+    /* Use the result only if the certificate files didn't change while they were being loaded.
+     * Otherwise the load may have read a mixture of old and new files. */
     if (tls_directory_stamp(config->tls, TLS_KIND_NODE) == watch->stamp) {
         watch->result = code == ERROR_OK ? FILES_LOADED : FILES_REFUSED;
     }
 }
 
-/* Records why the certificate files aren't used, or "" if all is well, and logs the cause if it is
- * new. The node's next report carries the cause to the leader. */
+/* Records `trouble`, the reason why the certificate files aren't used ("" if all is well), and logs
+ * the reason if it is new. The node's next periodic report carries the reason to the leader. */
 static void set_trouble(struct noctuad *node, const char *trouble) {
     if (!text_equal(node->certificate_trouble, trouble) && trouble[0] != '\0') {
         LOG_EVENT(CERTIFICATES_NOT_USED, LOG_TEXT("why", trouble));
@@ -96,8 +100,8 @@ static void on_timer(uv_timer_t *timer);
 static void on_looked(uv_work_t *work, int status) {
     struct certificate_watch *watch = work->data;
     (void)status; /* nothing cancels the work */
-    /* Discard the result if the node's identity has changed meanwhile, because a SIGHUP may have
-     * loaded newer files. */
+    /* Discard the result of look() if the node has switched to other certificates meanwhile,
+     * because a SIGHUP may have loaded newer files than look() saw. */
     if (!watch->node->stopping && watch->node->identity == watch->running) {
         take_result(watch);
     }

@@ -1,7 +1,7 @@
-/* Proposes OUTAGE entries, which record the course of an outage in the ledger (the state's history
- * of outages). This poller sends no requests itself. While an outage is open, it gathers the
- * leader's facts, and outage_find_news (explain/outage_news.h) decides whether they contain
- * anything new to record. */
+/* Proposes OUTAGE entries for the Raft log, which record the course of an outage in the state's
+ * history of outages (the ledger). This code runs periodically as a poller, but sends no requests
+ * to outside systems. While an outage lasts, it gathers what the leader knows, and outage_find_news
+ * (explain/outage_news.h) decides whether there is anything new to record. */
 #include "main/node.h"
 
 #include <assert.h>
@@ -16,7 +16,7 @@
 struct outage_watch {
     struct poller poller;
     struct noctuad *node;
-    uint32_t outstanding; /* proposals that haven't ended yet */
+    uint32_t outstanding; /* OUTAGE entries that were proposed, and have no result yet */
     uint64_t pause_until_ms;
     struct outage_memory memories[SERVICE_MAX];
 };

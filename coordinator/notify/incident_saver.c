@@ -23,8 +23,8 @@ static struct {
     pthread_mutex_t mutex;
     pthread_cond_t ended;
     bool is_slow; /* the last write took longer than WAIT_MS */
-    /* While this is true, the writing thread owns the members below, and the main loop must not
-     * touch them. */
+    /* True while a thread is writing the file `incidents`. That thread then owns the members below,
+     * and the main loop must not touch them. */
     bool is_writing;
     const struct node_config *config;
     /* The text being written. It is kept until incident_file_save has returned the write's
@@ -48,8 +48,8 @@ static void *write_file(void *unused) {
     return NULL;
 }
 
-/* Starts a thread that writes a copy of `text`. If that isn't possible, sets saver.error instead.
- * The caller must hold the mutex. */
+/* Starts a thread that writes a copy of `text` to the file `incidents`. If there is no memory or
+ * thread for that, sets saver.error instead. The caller must hold the mutex. */
 static void begin_write(const struct node_config *config, const struct buffer *text) {
     pthread_t thread;
     assert(!saver.is_writing);
@@ -65,8 +65,8 @@ static void begin_write(const struct node_config *config, const struct buffer *t
     }
 }
 
-/* Waits up to WAIT_MS for the write to end, or not at all if the last write was slow. The caller
- * must hold the mutex. */
+/* Waits up to WAIT_MS for the thread that writes the file `incidents`. Doesn't wait at all if the
+ * previous write took longer than WAIT_MS. The caller must hold the mutex. */
 static void await_quick_write(void) {
     struct timespec until;
     (void)clock_gettime(CLOCK_MONOTONIC, &until);
@@ -77,9 +77,10 @@ static void await_quick_write(void) {
     }
 }
 
-/* Returns whether a write of this same text has ended after the main loop stopped waiting for it,
- * so that incident_file_save has yet to return that write's result. The caller must hold the mutex,
- * and no write may be running. */
+/* If the disk is slow, incident_file_save returns before its write has ended, and is later called
+ * again with the same text. Returns true if such an earlier write of `text` has now ended, so that
+ * only its result remains to be returned. The caller must hold the mutex, and no write may be
+ * running. */
 static bool was_written_late(const struct buffer *text) {
     return saver.text.size_bytes == text->size_bytes &&
            memcmp(saver.text.data, text->data, text->size_bytes) == 0;

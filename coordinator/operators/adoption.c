@@ -1,6 +1,7 @@
-/* Chooses the region in which to adopt a service, from what the leader reads in the service's
- * targets. This serves `noctuactl adopt --all`, and the adoption of a single service after a
- * recovery. */
+/* Chooses the region in which to adopt a service (take control of it without moving it). The leader
+ * finds out where the service runs by reading its DNS zones, replica set and latch. This serves
+ * `noctuactl adopt --all`, and the adoption of a single service after a lost group of nodes has
+ * been recovered. */
 #include "base/text.h"
 #include "explain/adoption.h"
 #include "explain/concern.h"
@@ -48,9 +49,9 @@ bool adoption_take_region(struct operator_request *request, const struct facts *
     if (!check_that_node_reads_targets(request)) {
         return false;
     }
-    /* Only a dry run needs fresh readings of the targets. The real `noctuactl adopt` uses the
-     * readings that its dry run showed to the person. That is safe, because the adoption's steps
-     * read the targets again. */
+    /* Only a dry run needs fresh readings of the service's targets (DNS zones, replica set and
+     * latch). The real `noctuactl adopt` uses the readings that its dry run showed to the person.
+     * That is safe, because the adoption's steps read the targets again. */
     const struct whereabouts *found = find(request, service, move->dry_run);
     if (found == NULL) {
         request_put_off(request, STILL_READING);
@@ -88,8 +89,8 @@ static void set_state(json_t *row, const char *state, const char *why, const cha
     document_set(row, "command", document_text(command));
 }
 
-/* Fills in the service's row for `adopt --all`: either the planned adoption, or the reason why the
- * service is skipped, with a command that a person can use instead. */
+/* Fills in the service's row in the output of `noctuactl adopt --all`: either the planned adoption,
+ * or the reason why the service is skipped, with a command that a person can use instead. */
 static void describe_plan(const struct facts *facts, uint32_t service,
                           const struct whereabouts *found, json_t *row) {
     const struct service *s = &facts->state->services[service];

@@ -34,8 +34,8 @@ static void forget(struct kept_backup *kept) {
 }
 
 /* Returns a slot in the server's memory for a new backup of the state, or NULL if all slots are
- * busy. Prefers an empty slot to the slot of a backup that has been sent completely, because that
- * backup's client may still repeat its last request. */
+ * busy. A slot can be reused once its backup has been sent completely. But an empty slot is
+ * preferred, because the client of that backup may still repeat its last request. */
 static struct kept_backup *find_room(struct operator_server *server) {
     struct kept_backup *room = NULL;
     for (size_t i = 0; i < ARRAY_LENGTH(server->backups); i++) {
@@ -52,8 +52,9 @@ static struct kept_backup *take_backup(struct operator_request *request,
     struct kept_backup *kept = find_room(request->server);
     struct error error;
     if (facts->state->spec_index == 0) {
-        /* A group that has lost all its disks starts empty. Refuse, so that a scheduled job doesn't
-         * overwrite the last good backup with an empty one. */
+        /* A group that has lost all its disks starts again with an empty state, without a spec.
+         * Refuse to back that state up, so that a scheduled job doesn't overwrite the last good
+         * backup with an empty one. */
         request_fail(request, EXIT_CODE_REFUSED, "NO_REVISION",
                      "the group has no spec, so there is nothing to back up");
         return NULL;

@@ -63,9 +63,9 @@ _Static_assert(SELFTEST_LIMIT_MS == 120000, "the text of SELFTEST_LATE names the
 
 /* --- the plan --- */
 
-/* Returns the shortest name among the service's records in this zone, without a leading "*.". That
- * name serves as the test's domain, because the spec has only the ID of a Route 53 hosted zone, not
- * its domain. */
+/* Returns a default domain under which `noctuactl selftest` can create its records in a Route 53
+ * zone. The spec has only the zone's ID, not its domain. So this function takes the shortest name
+ * among the service's records in the zone, without a leading "*.". */
 static const char *find_domain(const struct spec_service *service, uint32_t zone) {
     const char *shortest = "";
     for (uint32_t i = 0; i < service->record_count; i++) {
@@ -127,8 +127,8 @@ static bool copy_name(const char *text, char to[DOMAIN_LENGTH_MAX + 1]) {
            strstr(to, "..") == NULL && !text_ends_with(to, ".");
 }
 
-/* Validates the request, and fills `plan` with the zone and the names that the test will use. If
- * the request is invalid, answers it with an error and returns false. */
+/* Validates the request of `noctuactl selftest`, and fills `plan` with the DNS zone and the names
+ * that the test will use. If the request is invalid, answers it with an error and returns false. */
 static bool make_plan(struct operator_request *request, const struct state *state,
                       struct selftest_plan *plan) {
     const Noctua__SelftestRequest *asked = request->message->selftest;
@@ -210,7 +210,8 @@ static json_t *describe_check(const struct selftest_report *report, enum selftes
     return row;
 }
 
-/* Returns a note that says which permissions the test needs in the zone. */
+/* Returns a note for the user that says which permissions `noctuactl selftest` needs in the DNS
+ * zone. */
 static json_t *describe_rights(const struct spec_zone *zone) {
     if (zone->server[0] != '\0') {
         return document_format(
@@ -228,10 +229,12 @@ static json_t *describe_rights(const struct spec_zone *zone) {
         zone->fence_name);
 }
 
-/* Returns the report's notes: the details of the checks' results, and advice. The advice on
- * permissions is also given if a user's own name server gives no usable answer when the test
- * creates a record. The reason is that the name server Knot doesn't sign its refusal when a key
- * lacks permission, and an unsigned reply counts as no answer. */
+/* Returns the notes that accompany the selftest's report: the details of each result, and advice.
+ *
+ * Advice on permissions is given if the zone denies a request. It is also given if the user's own
+ * name server gives no usable answer when the test creates a record. The reason is that the name
+ * server Knot doesn't sign its refusal when a key lacks permission, and an unsigned reply counts as
+ * no answer. */
 static json_t *list_notes(const struct selftest_plan *plan, const struct selftest_report *report) {
     json_t *notes = json_array();
     bool may_lack_rights = false, is_foreign = false;

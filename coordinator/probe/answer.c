@@ -16,9 +16,9 @@ bool answer_is_expected(const struct probe_target *target, uint32_t status) {
     return spec_expects_status(target->expect, target->expect_count, status);
 }
 
-/* Chooses the result code for a body that fails the check. Returns `code`, unless the body was
- * compressed or truncated, so that the probe couldn't examine it. The request asks for the encoding
- * `identity`, but some servers compress anyway. */
+/* Chooses the result code for a response body that fails the check. If the body was compressed or
+ * truncated, the probe couldn't examine it properly, and the returned code says so. Otherwise
+ * returns `code`. (The probe asks for an uncompressed body, but some servers compress anyway.) */
 static enum probe_result_code explain_miss(const struct probe_answer *answer,
                                            enum probe_result_code code) {
     const char *encoding = answer->header(answer->context, "Content-Encoding");
@@ -45,9 +45,9 @@ static const json_t *find_child(const json_t *parent, const char *name) {
     return json_object_get(parent, name);
 }
 
-/* Returns the field at a path such as "checks.0.status", or NULL. A JSON key may itself contain
- * dots, so each dot is tried as the end of the first key. `path` is modified during the call, and
- * restored before it returns. */
+/* Returns the JSON field at a path such as "checks.0.status", or NULL. A JSON key may itself
+ * contain dots, so each dot is tried as the end of the first key. `path` is modified during the
+ * call, and restored before the function returns. */
 static const json_t *find_field(const json_t *parent, char *path) {
     const json_t *field = find_child(parent, path);
     for (char *dot = strchr(path, '.'); field == NULL && dot != NULL; dot = strchr(dot + 1, '.')) {

@@ -25,7 +25,7 @@ static inline bool answer_is_tested(const struct probe_target *target) {
     return target->match[0] != '\0' || target->json[0] != '\0';
 }
 
-/* Whether the check's key `expect` accepts the status. */
+/* Returns whether the check's key `expect` accepts this HTTP status. */
 bool answer_is_expected(const struct probe_target *target, uint32_t status);
 
 enum probe_result_code answer_judge(const struct probe_target *target,

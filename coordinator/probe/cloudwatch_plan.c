@@ -11,17 +11,21 @@
 /* Tracks this node's share of CloudWatch's request quota for one account in one region. */
 struct alarm_quota {
     struct alarm_quota *next;
-    /* `account` is "" for requests made with the node's own credentials, whose account is unknown
-     * at first. `same` normally points to this structure itself. Once an answer reveals the node's
-     * account, `same` points to that account's quota, so that requests with the node's credentials
-     * and with the account's roles are rate-limited together. */
+    /* The AWS account and region whose request quota this structure tracks. `account` is "" for
+     * requests made with the node's own credentials, whose account is unknown at first.
+     *
+     * `same` points to the structure that holds the rate limit, which is normally this structure
+     * itself. Once a response reveals the node's own account, `same` of the structure with ""
+     * points to that account's structure. Requests with the node's credentials and with the
+     * account's roles then share one limit. */
     char account[AWS_ACCOUNT_SIZE], region[NAME_SIZE];
     struct alarm_quota *same;
     uint64_t open_ms;  /* no request may begin before this time */
-    bool served_party; /* the last call retried alarms of a failed call (planned_alarm.party) */
-    /* An AWS region that doesn't support log alarms yet may reject a request that names this alarm
-     * type. So until the region has accepted such a request (`knows_log_alarms`), each rejection
-     * toggles whether the next request leaves the type out (`omits_log_alarms`). */
+    bool served_party; /* the last API call retried alarms whose earlier call had failed */
+    /* Log alarms are a type of CloudWatch alarm, and an AWS region that doesn't support them yet
+     * may reject a request that names the type. `knows_log_alarms` is true once the region has
+     * accepted such a request. `omits_log_alarms` is true if the next request will leave the type
+     * out. Until `knows_log_alarms` is true, each rejection toggles `omits_log_alarms`. */
     bool knows_log_alarms, omits_log_alarms;
 };
 
@@ -29,10 +33,10 @@ struct planned_alarm {
     struct planned_alarm *next;
     struct alarm_check check;
     struct alarm_quota *quota;
-    /* Used to isolate an alarm that makes a whole call fail. After such a failure, the call's
-     * alarms are split into two halves, called parties, and each half gets a new number here. Only
-     * alarms with the same number share a call. The number is 0 for an alarm that isn't in a
-     * party. */
+    /* The number of the alarm's retry group ("party"), or 0 if it is in none. One CloudWatch alarm
+     * can make a whole API call fail. To isolate that alarm, the alarms of a failed call are split
+     * into two halves, and each half gets a new number. Only alarms with the same number share a
+     * call. */
     uint64_t party;
     uint64_t due_ms, asked_ms;
     uint32_t held_ms; /* how long the rate limit delayed the last request for this alarm */
@@ -59,9 +63,9 @@ static struct alarm_quota *find_quota(struct cloudwatch_plan *plan, const char *
     return quota;
 }
 
-/* Returns the next time at which the check is due. The times lie on a fixed grid, so all alarms
- * with the same interval are due together, no matter when they were added or last polled. That lets
- * them keep sharing calls. */
+/* Returns the next time at which the check's CloudWatch alarm should be read. The times lie on a
+ * fixed grid, so all alarms with the same interval are due together, no matter when they were added
+ * or last read. That lets them keep sharing API calls. */
 static uint64_t next_due_ms(const struct cloudwatch_plan *plan, const struct alarm_check *check,
                             uint64_t now_ms) {
     return now_ms + check->interval_ms - (now_ms + plan->phase_ms) % check->interval_ms;
@@ -120,18 +124,19 @@ void cloudwatch_plan_set(struct cloudwatch_plan *plan, const struct alarm_check 
 
 /* --- asking --- */
 
-/* Returns true if alarm `a` should be requested before alarm `b`. Normally the alarm that has been
- * due longest goes first. But after a call that retried alarms from a failed call (a party), the
- * alarms that are in no party go first. So failing alarms can't take more than every second call
- * while others wait. */
+/* Returns true if CloudWatch alarm `a` should be requested before alarm `b`. Normally the alarm
+ * that has been due longest goes first. But if the previous API call retried alarms whose earlier
+ * call had failed (`party` != 0), alarms that aren't being retried go first. So failing alarms
+ * can't take more than every second call while others wait. */
 static bool goes_before(const struct planned_alarm *a, const struct planned_alarm *b) {
     bool a_yields = a->party != 0 && a->quota->same->served_party;
     bool b_yields = b->party != 0 && b->quota->same->served_party;
     return a_yields != b_yields ? b_yields : a->due_ms < b->due_ms;
 }
 
-/* Adds the alarm to the call, unless the call is full. If several checks use the same CloudWatch
- * alarm, the request lists its name only once. */
+/* Adds the CloudWatch alarm to those that the API call asks for, unless the call already has the
+ * maximum number of names. If several checks use the same alarm, the request lists its name only
+ * once. */
 static void join_call(struct alarm_call *call, struct planned_alarm *alarm, uint64_t now_ms) {
     assert(alarm->call == NULL);
     struct cloudwatch_question *question = &call->question;
@@ -156,9 +161,9 @@ static void join_call(struct alarm_call *call, struct planned_alarm *alarm, uint
     alarm->slot = slot;
 }
 
-/* Creates a call for the alarm `first`, and adds the other due alarms that can share the call. The
- * search starts at `first` and wraps around the end of the list, so that a full call doesn't leave
- * out the same alarms every time. */
+/* Creates an API call that asks for the CloudWatch alarm `first`, and adds the other due alarms
+ * that can share the call. The search starts at `first` and wraps around the end of the list, so
+ * that a full call doesn't leave out the same alarms every time. */
 static struct alarm_call *make_call(struct cloudwatch_plan *plan, struct planned_alarm *first,
                                     uint64_t now_ms) {
     struct alarm_call *call = allocate_zeroed(sizeof *call);
@@ -193,9 +198,9 @@ static bool check_due_time(uint64_t time_ms, uint64_t now_ms, uint64_t *next_ms)
     return time_ms <= now_ms;
 }
 
-/* Returns the call to send now, or NULL if there is none. A call that still has to fetch another
- * page takes priority over new calls. Lowers *next_ms to the earliest time at which a call may
- * become ready. */
+/* Returns the CloudWatch API call to send now, or NULL if there is none. A call that still has to
+ * fetch another page of its response takes priority over new calls. Lowers *next_ms to the earliest
+ * time at which a call may become ready. */
 static struct alarm_call *find_call(struct cloudwatch_plan *plan, uint64_t now_ms,
                                     uint64_t *next_ms) {
     for (struct alarm_call *call = plan->calls; call != NULL; call = call->next) {

@@ -29,7 +29,7 @@ struct alarm_check {
     uint32_t interval_ms, timeout_ms;
 };
 
-/* One call of DescribeAlarms, with all of its pages. */
+/* One call of CloudWatch's DescribeAlarms. It takes one request for each page of the response. */
 struct alarm_call {
     struct cloudwatch_question question;
     struct cloudwatch_plan *plan;
@@ -37,7 +37,7 @@ struct alarm_call {
     struct alarm_quota *quota;
     bool is_under_way;              /* false while the call waits to request its next page */
     uint32_t page_count;            /* how many pages have arrived */
-    uint64_t start_index, start_ms; /* log index and time of the current page's request */
+    uint64_t start_index, start_ms; /* applied Raft index and time at the latest page's request */
 };
 
 /* The caller initializes `phase_ms`, `on_result` and `context`, and zeroes the other members. */
@@ -54,15 +54,15 @@ struct cloudwatch_plan {
     uint64_t last_party;
 };
 
-/* Replaces the plan's list of checks. An unchanged check keeps its schedule, and still gets the
- * result of a request that is under way. */
+/* Replaces the list of checks whose CloudWatch alarms are polled. An unchanged check keeps its
+ * schedule, and still gets the result of a request that is under way. */
 void cloudwatch_plan_set(struct cloudwatch_plan *plan, const struct alarm_check *checks,
                          uint32_t count, uint64_t now_ms);
 
-/* Returns a call whose request (`question`) the caller must send now. `index` is the applied log
- * index. If no call is ready, returns NULL, and sets *ret_next_ms to the time at which to call this
- * function again, or to UINT64_MAX if nothing is scheduled. Also call it again after each page has
- * arrived. */
+/* Returns a CloudWatch API call whose request (`question`) the caller must send now. `index` is the
+ * last Raft log index that the node has applied. If no API call is ready, returns NULL, and sets
+ * *ret_next_ms to the time at which to call this function again, or to UINT64_MAX if nothing is
+ * scheduled. Also call this function again after each page of a response has arrived. */
 struct alarm_call *cloudwatch_plan_next(struct cloudwatch_plan *plan, uint32_t node_count,
                                         uint64_t index, uint64_t now_ms, uint64_t *ret_next_ms);
 /* Processes one page of a call's response, and calls on_result for each check whose result is now

@@ -11,8 +11,8 @@
 
 #include "base/text.h"
 
-/* If a range in `expect` has at most this many statuses, such as 301-308, we assume that the user
- * really means to accept each of them. */
+/* If a range of HTTP statuses in a check's key `expect` has at most this many statuses, such as
+ * 301-308, we assume that the user really means to accept each of them. */
 #define NARROW_RANGE_MAX 10
 /* Only this many bytes at the start of a body are searched for signs of HTML. */
 #define PAGE_START_MAX 1024
@@ -61,16 +61,18 @@ static bool is_from_balancer(const struct probe_answer *answer) {
            (answer->status >= 300 && body_has(answer, "<hr><center>nginx"));
 }
 
-/* Returns true if a 2xx answer has a header that web frameworks typically add. Answers with
- * Last-Modified don't count, because they are probably static files, to which a proxy may have
- * added a cookie. */
+/* Returns true if a 2xx answer has a header that web frameworks typically add, which suggests that
+ * the application itself has answered. Answers with Last-Modified don't count, because they are
+ * probably static files, to which a proxy may have added a cookie. */
 static bool is_from_framework(const struct probe_answer *answer) {
     return answer->status < 300 && header(answer, "Last-Modified")[0] == '\0' &&
            (header(answer, "Set-Cookie")[0] != '\0' || header(answer, "X-Powered-By")[0] != '\0' ||
             header(answer, "X-Runtime")[0] != '\0');
 }
 
-/* Returns true if the body is a JSON object that reports a failure, such as {"status": "DOWN"}. */
+/* Returns true if the body is a JSON object that reports a failure, such as {"status": "DOWN"}.
+ * Returns false if the check's key `match` contains the word that reports the failure, or if the
+ * body is larger than DOUBT_JSON_MAX bytes. */
 static bool says_unhealthy(const struct probe_target *target, const struct probe_answer *answer) {
     static const char *const keys[] = {"status", "state", "health", "healthy", "ok",
                                        "up",     "alive", "ready",  "success", NULL};
@@ -83,7 +85,8 @@ static bool says_unhealthy(const struct probe_target *target, const struct probe
     bool says = false;
     json_object_foreach(body, key, value) {
         const char *word = json_is_false(value) ? "false" : json_string_value(value);
-        /* If the check's `match` contains the word, the user expects this answer, so don't warn. */
+        /* If the check's key `match` contains the failure word, such as "DOWN", the user expects
+         * this answer, so don't warn. */
         says = says || (word != NULL && is_among(key, keys) && is_among(word, words) &&
                         strstr(target->match, word) == NULL);
     }
@@ -104,8 +107,9 @@ static bool is_page(const struct probe_answer *answer) {
            strstr(start, "<body style=\"background-color: green\"></body>") == NULL;
 }
 
-/* Returns true if the check seems to accept this status on purpose: it also tests the body, or a
- * narrow range of `expect` contains the status. */
+/* Returns true if the check seems to accept this HTTP status on purpose. That is so if the check
+ * also tests the body, or if its key `expect` lists the status alone or in a range of at most
+ * NARROW_RANGE_MAX statuses. */
 static bool is_status_meant(const struct probe_target *target, uint32_t status) {
     bool is_meant = answer_is_tested(target);
     for (uint32_t i = 0; i < target->expect_count; i++) {
@@ -135,7 +139,8 @@ static bool is_redirect_to_https(const struct probe_target *target,
 static enum check_doubt_kind find_doubt(const struct probe_target *target,
                                         const struct probe_answer *answer) {
     uint32_t status = answer->status;
-    /* Test for a cache first, because a cached body also passes the check's `match` and `json`. */
+    /* Test first whether a cache or CDN has answered. That deserves a warning even if the check
+     * tests the body with `match` or `json`, because a cached body passes those tests too. */
     if (is_from_cdn(answer)) {
         return DOUBT_CDN;
     }
@@ -146,8 +151,9 @@ static enum check_doubt_kind find_doubt(const struct probe_target *target,
     if (status >= 400 && !is_status_meant(target, status)) {
         return DOUBT_ERROR_STATUS;
     }
-    /* Look for a reported failure even if `match` has passed, because a word such as "UP" may
-     * describe just one component of the application. */
+    /* Warn of a body that reports a failure even if it contains the text that the check's key
+     * `match` requires, because a word such as "UP" may describe just one component of the
+     * application. */
     if (status < 300 && target->json[0] == '\0' && says_unhealthy(target, answer)) {
         return DOUBT_UNHEALTHY;
     }

@@ -8,14 +8,15 @@
 /* The largest body that is parsed as JSON to see whether it reports a failure. */
 #define DOUBT_JSON_MAX 8192
 /* The warning that a cache or CDN answers a check (DOUBT_CDN) is cleared only after this many
- * examined answers in a row gave no reason for doubt. One fresh answer proves nothing, because a
- * cache also contacts the origin server whenever its copy has expired. */
+ * examined answers in a row seemed to come from a healthy application. One fresh answer proves
+ * nothing, because a cache also contacts the origin server whenever its copy has expired. */
 #define DOUBT_CDN_ANSWERS 3
 
-/* The conclusions from the answers of one check that have been examined so far. */
+/* Remembers for one check whether its answers so far suggest that it would also pass while the
+ * application is dead. `last` is the current reason for that suspicion, if there is one. */
 struct doubt_memory {
     struct check_doubt last;
-    uint32_t sound_run; /* answers in a row that gave no reason for doubt */
+    uint32_t sound_run; /* consecutive answers that seemed to come from a healthy application */
 };
 
 /* Examines an answer that has passed the check, and updates `memory` with any sign that the answer

@@ -14,14 +14,15 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 
-#define LINE_SIZE 256 /* Linux reads no more of the first line */
+#define LINE_SIZE 256 /* the most bytes of a script's "#!" line that Linux reads */
 
 static bool begins_with(const void *bytes, size_t size_bytes, const char *mark) {
     return size_bytes >= strlen(mark) && memcmp(bytes, mark, strlen(mark)) == 0;
 }
 
-/* Finds the command and its PATH among the arguments of `env -S`. Gives up, and leaves the command
- * empty, if there is a variable, an escape, a comment, or any option other than -i. */
+/* Parses the arguments of a script's first line "#!/usr/bin/env -S ...", to find the command that
+ * env would run and the PATH that it would search. Gives up, and leaves ret->env_command empty, if
+ * the arguments have a $variable, an escape, a comment, or any option other than -i. */
 static void read_split_arguments(char *text, struct program_head *ret) {
     char *words[LINE_SIZE / 2];
     size_t count = 0;
@@ -86,8 +87,8 @@ static const char *read_script(const char *bytes, size_t size_bytes, struct prog
                                                                  : NULL;
 }
 
-/* Whether `machine` is the 32-bit architecture whose programs this 64-bit processor may also
- * run. */
+/* Returns whether `machine` is the 32-bit predecessor of the 64-bit architecture `own_machine`
+ * (both are ELF machine numbers), so that this processor may be able to run its programs. */
 static bool is_predecessor(uint16_t machine, uint16_t own_machine) {
     return (own_machine == EM_X86_64 && machine == EM_386) ||
            (own_machine == EM_AARCH64 && machine == EM_ARM);

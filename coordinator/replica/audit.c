@@ -26,7 +26,8 @@
 /* How often the leader compares the nodes' states while the state keeps changing. It doesn't do so
  * more often, because hashing a state may take milliseconds. */
 #define AUDIT_EVERY_MS 2000
-/* How long the leader waits for a connected member to answer an audit. */
+/* How long the leader waits for a connected node to answer an audit (a request for the hash of its
+ * state). */
 #define AUDIT_PATIENCE_MS 5000
 
 static void send_audit(struct replica *replica, uint64_t to, const struct wire_audit *audit) {
@@ -53,7 +54,9 @@ void replica_answer_audit(struct replica *replica) {
             return;
         }
         if (replica->changed_log_index > question->log_index) {
-            replica->asked_by = 0; /* a snapshot has skipped that entry, so no answer is possible */
+            /* The leader asks for the hash of the state after one log entry, but a snapshot has
+             * taken this node's state past that entry. So no answer is possible. */
+            replica->asked_by = 0;
             return;
         }
         replica_digest(replica, &index, answer.digest);
@@ -71,7 +74,7 @@ bool replica_trusts_state(struct replica *replica) {
         return replica->trust == TRUST_PROVEN;
     }
     const struct peer *leader = replica_find_peer(replica, replica_known_leader(replica));
-    return leader == NULL || !leader->takes_audits; /* no audit will ever prove the state */
+    return leader == NULL || !leader->takes_audits; /* a leader of an old version never audits */
 }
 
 /* --- the leader: counting the answers --- */
@@ -101,7 +104,8 @@ static bool differs(const struct replica *replica, const struct peer *peer) {
     return has_digest(peer) && !is_same(peer->answer.digest, replica->audit.question.digest);
 }
 
-/* Returns the digest that a majority of the voters has, or NULL if there is no such digest. */
+/* Returns the digest (hash of the state) that a majority of the voters has reported in the current
+ * audit, or NULL if there is no such digest. */
 static const uint8_t *find_majority(const struct replica *replica) {
     for (uint32_t i = 0; i < replica->peer_count; i++) {
         const uint8_t *digest = replica->peers[i].answer.digest;
@@ -118,8 +122,9 @@ static const uint8_t *find_majority(const struct replica *replica) {
     return NULL;
 }
 
-/* Returns a voter whose digest differs from the leader's, or NULL. Prefers a voter whose state is
- * proven, that is, has passed a checksum or an audit (see enum trust). */
+/* Returns a voter whose digest (hash of its state) differs from the leader's, or NULL. Prefers a
+ * voter whose state is proven, that is, has passed a checksum or matched other nodes' states (see
+ * enum trust). */
 static const struct peer *find_rival(const struct replica *replica) {
     const struct peer *rival = NULL;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -136,9 +141,10 @@ static bool is_overdue(const struct replica *replica) {
     return clock_boottime_ms(replica->clock) - replica->audit.began_ms >= AUDIT_PATIENCE_MS;
 }
 
-/* Returns whether a majority of the voters has answered, and the leader needn't wait for the others
- * because they are disconnected or overdue. Nodes of older versions can answer only through their
- * reports; they count as having answered unless `waits_for_reports` is true. */
+/* Returns true if the leader can stop waiting for answers to its audit (the comparison of the
+ * nodes' states): a majority of the voters has answered, and each of the others is disconnected or
+ * overdue. Nodes of older versions don't answer audits, but send their state's hash in their
+ * periodic reports. They count as having answered, unless `waits_for_reports` is true. */
 static bool has_all_answers(const struct replica *replica, bool waits_for_reports) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -169,13 +175,14 @@ static void log_digests(const struct replica *replica) {
     }
 }
 
-/* Handles an audit in which no digest has a majority so far. Returns true if all expected answers
- * are in, and none contradicts the leader.
+/* Handles an audit in which no digest (hash of a node's state) has a majority so far. Returns true
+ * if all expected answers are in, and none contradicts the leader.
  *
- * A state is unproven if no checksum or audit has confirmed it. A leader with such a state that
- * hasn't begun to act yet steps down if answers are overdue. It also hands over to a voter whose
- * state differs and is proven, because that state is more likely to be right. Any other difference
- * is recorded as a dispute. */
+ * A state is unproven if no checksum or audit has confirmed it. A new leader whose state is
+ * unproven, and which hasn't begun to act yet, gives up the leadership in two cases: if answers are
+ * overdue, or if a voter has a different state that is proven. That voter's state is more likely to
+ * be right, so the leadership goes to that voter. Any other difference between the states sets
+ * `is_disputed`. */
 static bool judge_without_majority(struct replica *replica) {
     struct audit *audit = &replica->audit;
     const struct peer *rival = find_rival(replica);
@@ -198,9 +205,10 @@ static bool judge_without_majority(struct replica *replica) {
     return false;
 }
 
-/* Evaluates the answers that the audit has received so far. If the majority contradicts the leader,
- * marks the leader's own state as damaged. Otherwise notes the damaged followers, and repairs them
- * once the leader's state is confirmed. */
+/* Evaluates the hashes of their states that the nodes have sent in this audit so far. If the
+ * majority contradicts the leader, marks the leader's own state as damaged. Otherwise notes which
+ * followers have a damaged state, and sends them the leader's state once the audit has confirmed
+ * it. */
 static void judge(struct replica *replica) {
     struct audit *audit = &replica->audit;
     const uint8_t *right = find_majority(replica);
@@ -248,8 +256,10 @@ bool replica_find_difference(struct replica *replica, uint64_t *ret_index, uint6
     return true;
 }
 
-/* A leader whose state is in doubt must not send a snapshot. Every node that installed the snapshot
- * would agree with the leader, so a damaged leader could create its own majority. */
+/* Returns whether the leader may send a Raft snapshot of its state. It must not if the state is
+ * damaged. Normally it also must not while the state is in doubt: nothing has verified it, or the
+ * nodes' states differ and none has a majority. Every node that installed the snapshot would agree
+ * with the leader, so a damaged leader could create its own majority. */
 bool replica_may_send_snapshot(struct replica *replica) {
     bool is_in_doubt = (replica->trust == TRUST_UNPROVEN && replica_knows_audits(replica)) ||
                        replica->audit.is_disputed ||
@@ -260,8 +270,9 @@ bool replica_may_send_snapshot(struct replica *replica) {
         current += is_voter(replica, peer) &&
                    (peer->config.id == replica->id || (peer->up && !peer->needs_snapshot));
     }
-    /* Send despite the doubt if too few voters are connected and up to date to form a majority. No
-     * audit could settle the doubt until more of them have caught up. */
+    /* Even a leader whose state might be damaged may send a snapshot if too few voters are
+     * connected and up to date to form a majority. No audit (comparison of the nodes' states) could
+     * verify the leader's state until more voters have caught up. */
     return replica->trust != TRUST_DAMAGED && (!is_in_doubt || !is_majority(replica, current));
 }
 
@@ -310,9 +321,11 @@ static bool is_audit_due(const struct replica *replica) {
     if (!has_changed || lacks_answer || find_rival(replica) != NULL) {
         return false;
     }
-    /* Until an audit has passed, repeat it as soon as the state has changed. A new leader appends
-     * nothing after its entry LEADER until then. So nodes of older versions, which report a digest
-     * only while the log is idle, will report the digest for that entry. */
+    /* Until a new leader's first audit (comparison of the nodes' states) has passed, repeat the
+     * audit as soon as the state has changed, so that it covers the newest log entry. This matters
+     * for nodes of older versions, which report their state's hash only while the log is idle. The
+     * leader appends nothing after its entry LEADER until the audit has passed, so they will report
+     * the hash for that entry. */
     return !audit->has_passed ||
            clock_boottime_ms(replica->clock) - audit->began_ms >= AUDIT_EVERY_MS;
 }
@@ -350,7 +363,8 @@ void replica_forget_answer(struct replica *replica, struct peer *peer) {
 void replica_receive_audit(struct replica *replica, struct peer *peer,
                            const struct wire_audit *audit) {
     if (audit->kind == WIRE_AUDIT_QUESTION) {
-        /* A late question from a deposed leader must not replace the present leader's question. */
+        /* Keep the leader's request for the hash of this node's state until it can be answered. A
+         * late request from a deposed leader must not replace that of the present leader. */
         if (replica->asked_by == 0 || audit->log_index >= replica->question.log_index) {
             replica->question = *audit;
             replica->asked_by = peer->config.id;

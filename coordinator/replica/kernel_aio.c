@@ -1,4 +1,5 @@
-/* Replaces syscall(3), so that raft_uv's AIO calls don't block the loop (see kernel_aio.h). */
+/* Replaces syscall(3), so that the asynchronous I/O (AIO) calls of libraft's disk backend, raft_uv,
+ * don't block the event loop (see kernel_aio.h). */
 #include "kernel_aio.h"
 
 #include <dlfcn.h>
@@ -14,8 +15,9 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-/* The most AIO contexts that are tracked. raft_uv destroys any further contexts, and closes their
- * files, on its own thread as usual. */
+/* The most kernel AIO contexts (one for each open file of the Raft log) that this file can track,
+ * in order to destroy them on a background thread. libraft destroys any further contexts, and
+ * closes their files, on the event loop as usual. */
 #define SEGMENT_MAX 64
 
 typedef long (*syscall_function)(long number, ...);
@@ -95,9 +97,10 @@ static struct segment *segment_of(long context) {
     return unused;
 }
 
-/* Called for each io_submit(2). Returns false if the write must be refused because it has
- * RWF_NOWAIT. Otherwise duplicates the segment's file descriptor at the first write, so that
- * raft_uv's close(2) won't be the file's last close, which may wait for the disk. */
+/* Called for each io_submit(2). Returns false if the write must be refused because it has the flag
+ * RWF_NOWAIT; libraft then writes from libuv's thread pool, where blocking does no harm. Otherwise
+ * duplicates the log file's descriptor at the first write, so that libraft's close(2) won't be the
+ * file's last close, which may wait for the disk. */
 static bool admit_write(long context, const struct iocb *request) {
     pthread_mutex_lock(&shared.mutex);
     bool is_refused = shared.on && (request->aio_rw_flags & RWF_NOWAIT) != 0;

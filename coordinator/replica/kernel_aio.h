@@ -18,8 +18,9 @@
 
 #include <stdbool.h>
 
-/* Turns the three measures above on or off; only benchmarks turn them off. Calling this function
- * also makes the linker include kernel_aio.c. */
+/* Turns on or off the measures that keep libraft's disk I/O from blocking the event loop (listed at
+ * the top of this file). Only benchmarks turn them off. Calling this function also makes the linker
+ * include kernel_aio.c. */
 void kernel_aio_offload(bool on);
 
 #endif

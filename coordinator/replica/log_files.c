@@ -31,14 +31,16 @@
 
 #define BLAME "load closed segment " /* the start of libraft's error about a damaged segment */
 #define INDEX_DIGITS 16
-#define NAME_BYTES_MAX 127 /* libraft fails an assertion for a longer name */
-/* The size to which an open segment (a log file that libraft was still writing) is padded (see
- * make_room_at_end). It is the size of a full segment, plus the longest batch header that libraft
- * tries to read, which is half a segment and 16 bytes. */
+#define NAME_BYTES_MAX 127 /* a longer file name in raft/ fails an assertion in libraft */
+/* The size to which make_room_at_end pads an open segment (a log file that libraft was still
+ * writing), so that libraft never reads past the end of the file. It is the size of a full segment,
+ * plus the longest header of a batch of entries that libraft tries to read, which is half a segment
+ * and 16 bytes. */
 #define OPEN_SEGMENT_BYTES (SEGMENT_KIB * 1024 / 2 * 3 + 16)
 
-/* The files of raft/, sorted by name. In that order, closed segments are sorted by their first
- * index, and the shortened copy of a segment comes before its original. */
+/* The files of the data directory's folder raft/, sorted by name. In that order, closed segments
+ * (finished files of the Raft log) are sorted by their first index. If an interrupted truncation
+ * has left both a segment and its shortened copy, the copy comes first. */
 struct listing {
     char folder[PATH_MAX];
     struct dirent **files;
@@ -47,7 +49,7 @@ struct listing {
     const char *orphan; /* the newest snapshot that lacks its file `.meta`, or NULL */
     uint64_t orphan_index;
     int run_begin, run_end; /* files[run_begin] to files[run_end - 1] are the log's segments */
-    uint64_t last_index;    /* the last index in those segments, or the snapshot's if none */
+    uint64_t last_index;    /* the log's last index in closed segments or the snapshot */
 };
 
 /* Parses `prefix` and then `count` decimal numbers that are separated by dashes. Returns the rest
@@ -65,7 +67,8 @@ static const char *read_numbers(const char *text, const char *prefix, uint64_t n
     return text;
 }
 
-/* Like read_numbers, but returns whether the whole name has that form. */
+/* Returns whether the whole name consists of `prefix` and `count` decimal numbers that are
+ * separated by dashes. Stores the numbers in `numbers`. */
 static bool parse_name(const char *name, const char *prefix, uint64_t numbers[], size_t count) {
     const char *rest = read_numbers(name, prefix, numbers, count);
     return rest != NULL && rest[0] == '\0';
@@ -123,9 +126,10 @@ static void find_snapshots(struct listing *listing) {
     }
 }
 
-/* Finds the log's segments: the unbroken run of closed segments that connects to the newest
- * snapshot. A run that ends before the snapshot's index is a leftover, so the search goes on with
- * the next run. */
+/* Finds the closed segments (finished files) that make up the Raft log, and sets run_begin, run_end
+ * and last_index. They are the sequence of segments without a gap that connects to the newest
+ * snapshot. A sequence that ends before the snapshot's index is obsolete, so the search goes on
+ * with the next sequence. */
 static void find_run(struct listing *listing) {
     uint64_t range[2];
     uint64_t last = 0;
@@ -180,8 +184,9 @@ static void listing_finish(struct listing *listing) {
     free(listing->files);
 }
 
-/* Removes the closed segments among files[begin] to files[end - 1]. Removes the newest first, so
- * that after another crash the remaining segments are still recognized as leftovers. */
+/* Removes the closed segments (finished files of the Raft log) among files[begin] to files[end -
+ * 1]. Removes the newest first, so that if the node crashes midway, its next start still recognizes
+ * the remaining segments as files to remove. */
 static enum error_code remove_closed(const struct listing *listing, int begin, int end,
                                      struct error *error) {
     char path[PATH_MAX];
@@ -197,10 +202,11 @@ static enum error_code remove_closed(const struct listing *listing, int begin, i
 
 /* --- open segments --- */
 
-/* Returns whether the first write to an open segment has reached the disk. A segment begins with
- * three words: its format, the checksums of its first batch, and the number of entries in that
- * batch. All three are nonzero once they are written. Two nonzero words are enough, so that one
- * flipped bit can't change the result. A file that can't be read counts as written. */
+/* Returns whether the first write to an open segment (a log file that libraft was still writing)
+ * has reached the disk. A segment begins with three 64-bit words: its format, the checksums of its
+ * first batch of entries, and the number of entries in that batch. All three are nonzero once they
+ * are written. Two nonzero words are enough, so that one flipped bit can't change the result. A
+ * file that can't be read counts as written. */
 static bool is_written(const char *path) {
     uint64_t words[3] = {0};
     int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -225,19 +231,21 @@ static bool has_open_entries(const struct listing *listing) {
     return has_entries;
 }
 
-/* Pads an open segment with zeros, because libraft fails and frees memory twice if it reads past
- * the end of the file. It would do so if the segment is nearly full or cut short, or if a batch's
- * number of entries is damaged. With the padding, libraft finds a wrong checksum instead. */
+/* Pads an open segment (a log file that libraft was still writing) with zeros, because libraft
+ * fails and frees memory twice if it reads past the end of the file. libraft reads that far if the
+ * segment is nearly full or cut short, or if the number of entries in a batch's header is damaged.
+ * With the padding, libraft finds a wrong checksum instead. */
 static bool make_room_at_end(const char *path) {
     struct stat status;
     return stat(path, &status) == 0 &&
            (status.st_size >= OPEN_SEGMENT_BYTES || truncate(path, OPEN_SEGMENT_BYTES) == 0);
 }
 
-/* Pads the open segments that have entries, and removes the others. A loss of power can tear a
- * segment's first write so that only its later sectors reach the disk. libraft would refuse such a
- * file, which begins with zeros but isn't all zeros. Removing it is safe, because the torn write
- * was never acknowledged. */
+/* Prepares the open segments (log files that libraft was still writing) for loading: pads those
+ * that have entries with zeros, and removes the others. A loss of power can tear a segment's first
+ * write so that only its later sectors reach the disk. libraft would refuse such a file, which
+ * begins with zeros but isn't all zeros. Removing it is safe, because the torn write was never
+ * acknowledged. */
 static enum error_code prepare_open(const struct listing *listing, struct error *error) {
     char path[PATH_MAX];
     for (int i = 0; i < listing->count; i++) {
@@ -252,7 +260,9 @@ static enum error_code prepare_open(const struct listing *listing, struct error 
 
 /* --- closed segments --- */
 
-/* Returns the first index of the oldest segment that begins after a gap, or 0. */
+/* Looks for missing entries between the closed segments (finished files) of the Raft log, after
+ * listing->last_index. Returns the first log index after the first such gap, or 0 if there is no
+ * gap. */
 static uint64_t find_gap(const struct listing *listing) {
     uint64_t range[2];
     uint64_t last = listing->last_index;
@@ -268,8 +278,9 @@ static uint64_t find_gap(const struct listing *listing) {
     return 0;
 }
 
-/* Removes the closed segments that an interrupted truncation or snapshot installation has left
- * behind. Returns ERROR_CORRUPT instead if the files show that a part of the log was lost. */
+/* Removes the finished log files (closed segments) that a crash has left behind while libraft was
+ * truncating the Raft log or installing a snapshot. Returns ERROR_CORRUPT instead if the files show
+ * that a part of the log was lost. */
 static enum error_code remove_leftovers(const struct listing *listing, uint64_t high_water,
                                         struct error *error) {
     /* libraft would delete a snapshot that lacks its file `.meta`. If that snapshot is newer than
@@ -279,8 +290,10 @@ static enum error_code remove_leftovers(const struct listing *listing, uint64_t 
                          listing->orphan);
     }
     uint64_t after_gap = find_gap(listing);
-    /* The high-water mark is the highest acknowledged log index, stored in a file of its own. A
-     * mark of 0 means that this file was lost. The mark then can't prove that the entries after a
+    /* Decide whether the segments outside the log were left by an interrupted truncation or
+     * snapshot installation. Both operations first close all segments with entries, and lower
+     * `high_water` (the highest acknowledged log index, stored in a file of its own) to the log's
+     * new end. If `high_water` is 0, its file was lost, so it can't prove that the entries after a
      * gap were discarded on purpose. */
     bool was_interrupted = high_water <= listing->last_index && !has_open_entries(listing) &&
                            (high_water != 0 || after_gap == 0);

@@ -1,5 +1,6 @@
-/* Shows the result of the leader's last request of `public_url`: in the document of a service (see
- * served.h), and as a concern. */
+/* Shows whether users are served, according to the leader's last HTTP request to the service's
+ * `public_url`. The result appears in the JSON that describes the service (see served.h). A failure
+ * also appears as a concern (something that a person should know). */
 #include "explain/served.h"
 
 #include <assert.h>
@@ -38,8 +39,9 @@ json_t *served_document(const struct facts *facts, uint32_t service) {
     return object;
 }
 
-/* This concern doesn't apply while the active region is down or the service is moving, because
- * other concerns report those cases. */
+/* Reports that the leader's request to `public_url` shows that users aren't served. Reports nothing
+ * unless the votes say that the active region is up and the service isn't moving, because other
+ * concerns cover outages and moves. */
 bool concern_not_served(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct served_facts served = find_facts(facts, service);

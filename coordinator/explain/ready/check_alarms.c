@@ -40,7 +40,8 @@ static const struct {
                            false},
 };
 
-/* Begins the text of a row, such as "check errors of us-east-1, us-west-2: ". */
+/* Begins a warning of `noctuactl ready` with the names of the check and of the regions in the bit
+ * mask `regions`, as in "check errors of us-east-1, us-west-2: ". */
 static void name_check(const struct ready *ready, const struct spec_check *check, uint32_t regions,
                        struct buffer *line) {
     assert(regions != 0);
@@ -80,8 +81,8 @@ static void add_long_hold(struct ready *ready, const struct spec_check *check,
     }
 }
 
-/* Adds the warnings about one check's CloudWatch alarm. Regions with the same problem share one
- * row. */
+/* Adds the warnings about one check's CloudWatch alarm to the output of `noctuactl ready`. Regions
+ * with the same problem share one warning. */
 static void add_alarm(struct ready *ready, const struct spec_check *check, uint32_t check_index) {
     const struct facts *facts = ready->facts;
     struct source_doubts doubts[REGION_MAX] = {0};

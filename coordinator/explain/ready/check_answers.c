@@ -55,7 +55,8 @@ static void find_doubts(const struct ready *ready, uint32_t region,
         if (spec_check_vouches(check)) {
             ret[c] = facts->check_doubt(facts->readings_context, ready->service, region, c);
             /* A check with `standby: skip` isn't probed in a standby now, but will be after a move.
-             * Assume that it will be as reliable there as it is in the active region. */
+             * Assume that the check will be as reliable in the standby as it is in the active
+             * region (rehearsal->lost). */
             if (check->standby == STANDBY_SKIP && region != ready->rehearsal->lost) {
                 struct check_doubt active = facts->check_doubt(
                     facts->readings_context, ready->service, ready->rehearsal->lost, c);
@@ -73,9 +74,10 @@ static void find_doubts(const struct ready *ready, uint32_t region,
          * check, because next to an HTTP check, a TCP check often tests just a database or the same
          * proxy. */
         bool is_noticed = has_sound_http || (has_sound_tcp && ret[c].kind == DOUBT_CONNECTION);
-        /* Warn only while all checks pass. A reliable check that would notice a dead application
-         * also makes the warning unnecessary. The exception is a body that says "unhealthy",
-         * because even the reliable checks have missed that problem. */
+        /* Drop the warning that check `c` might miss a dead application if a critical check of the
+         * region isn't passing, or if another check would notice the death. In the second case,
+         * keep a warning about a response body that says "unhealthy", because the other checks have
+         * evidently missed that problem too. */
         if (!all_pass || (is_noticed && ret[c].kind != DOUBT_UNHEALTHY)) {
             ret[c].kind = DOUBT_NONE;
         }

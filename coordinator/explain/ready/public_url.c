@@ -12,7 +12,8 @@
 #define WHAT "public url"
 #define LIMIT "every region"
 
-/* For each kind of failure, the advice to give if `public_url` works for no node in that region. */
+/* The advice that `noctuactl ready` gives for each way in which a request for `public_url` can
+ * fail. Most of these texts are used only if the URL fails for every node that tried the region. */
 static const char *const remedies[URL_OUTCOME_COUNT] = {
     [URL_NO_CA] = "put the file on every node, in PEM format",
     [URL_NO_LOOKUP] = "check the nodes' resolvers and `inspect.name_server`",
@@ -63,8 +64,9 @@ static enum url_standby demand_of(const struct ready *ready, uint32_t region) {
 
 /* --- which failures count --- */
 
-/* Whether the node has connected over IPv6 to a region other than its own. A node often reaches its
- * own region over IPv6 without having a route to any other. */
+/* Returns whether IPv6 works for the node, that is, whether it has connected over IPv6 to a region
+ * other than its own. Its own region proves nothing, because a node often reaches that region over
+ * IPv6 without having a route to any other. */
 static bool node_has_ipv6(const struct ready *ready, uint32_t node) {
     const struct state *state = ready->facts->state;
     bool has = false;
@@ -102,8 +104,9 @@ static bool is_fault(const struct ready *ready, uint32_t node, uint32_t region,
         return other.outcome <= URL_NO_ADDRESS || some_region_has_address(ready, node, family);
     }
     if (demand_of(ready, region) != URL_STANDBY_UP) {
-        /* A standby that needn't answer may refuse the connection or fail the TLS handshake. But if
-         * it presents a certificate, that certificate must be valid. */
+        /* The spec says that this standby needn't serve `public_url` until it becomes active. So it
+         * may refuse the connection or fail the TLS handshake. But if it presents a certificate,
+         * that certificate must be valid. */
         return outcome != URL_NO_CONNECTION && outcome != URL_NO_HANDSHAKE;
     }
     if (family == URL_IPV6 && outcome == URL_NO_CONNECTION) {
@@ -128,9 +131,9 @@ static void append_value(const struct ready *ready, uint32_t region, enum url_fa
     buffer_append_format(line, "%.*s", (int)strcspn(value, "\n"), value);
 }
 
-/* Returns whether the failure may be the site's normal behaviour: it asks for a login, refuses or
- * throttles the nodes, or redirects them. Such an answer isn't taken as normal if a request for the
- * URL succeeds in any region. */
+/* Returns whether a failed request for `public_url` may just show the site's normal behaviour: the
+ * site asks for a login, refuses or throttles the nodes, or redirects them. Returns false if a
+ * request for the URL succeeds in any region, because such an answer then isn't normal. */
 static bool may_be_intended(const struct ready *ready, struct url_finding finding) {
     bool works = false;
     for (uint32_t r = 0; r < ready->facts->state->spec.region_count; r++) {
@@ -142,7 +145,9 @@ static bool may_be_intended(const struct ready *ready, struct url_finding findin
            (finding.outcome == URL_REDIRECTED || (finding.outcome == URL_STATUS && is_refusal));
 }
 
-/* Adds a row such as "example.com in us-west-2 (192.0.2.2) answers 404, as seen by n1, n2: ...". */
+/* Adds a warning to `noctuactl ready` that `public_url` fails in the region for the nodes in the
+ * bit mask `nodes`, such as "example.com in us-west-2 (192.0.2.2) answers 404, as seen by n1, n2:
+ * ...". */
 static void add_fault(struct ready *ready, uint32_t region, enum url_family family,
                       struct url_finding finding, uint32_t nodes) {
     const struct state *state = ready->facts->state;

@@ -1,4 +1,5 @@
-/* Writes a concern's texts. See explain/concern.h. */
+/* Writes the texts of a concern, which is something that a person should know, such as an outage.
+ * See explain/concern.h. */
 #include "explain/concern.h"
 
 #include <stdarg.h>

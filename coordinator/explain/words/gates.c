@@ -1,4 +1,5 @@
-/* Writes what a gate has measured and what it requires, and lists gates. See explain/words.h. */
+/* Formats the gates (the conditions for a move) for people: the value that each has measured, the
+ * value that it requires, and lists of gates. See explain/words.h. */
 #include "explain/words.h"
 
 #include <assert.h>
@@ -143,8 +144,9 @@ json_t *document_gates(const struct gate_reading gates[GATE_COUNT]) {
             document_gate_value(gate, &gates[gate], value);
             document_gate_limit(gate, &gates[gate], limit);
         } else if (gate_is_of_set(gate) && gate != GATE_REPLICATION_LAG) {
-            /* This gate is about the replica set, and doesn't apply, so it gets no row. The
-             * exception is `replication_lag`, which has a row even when it doesn't apply. */
+            /* Leave gates about the MongoDB replica set out of the list when they don't apply to
+             * the move. Other gates that don't apply, and `replication_lag`, are listed with "-" as
+             * their value. */
             continue;
         }
         json_t *row = json_object();

@@ -1,5 +1,6 @@
-/* Matches the beginning of a message against the phrases in own_words.def, and withholds the rest.
- * See explain/own_words.h. */
+/* Keeps text from other systems, which may contain secrets, off the public HTTP port. Matches the
+ * beginning of a message against Noctua's own phrases (own_words.def), and withholds the rest. See
+ * explain/own_words.h. */
 #include "explain/own_words.h"
 
 #include <assert.h>
@@ -17,7 +18,8 @@
  * many characters. So a word of at least this length also matches any name that begins with the
  * word. */
 #define CUT_NAME_MIN 40
-/* If text is withheld, the result ends with " [see COMMAND]". COMMAND is cut to this length. */
+/* If the HTTP port withholds part of a message, it appends " [see COMMAND]", where COMMAND is a
+ * command line that shows the whole message. COMMAND is cut to this length. */
 #define COMMAND_MAX 100
 
 static const struct phrase {
@@ -129,7 +131,7 @@ static size_t placeholder_length(const struct reading *reading, char placeholder
 }
 
 /* Consumes `length` bytes of the message. If `is_shown` is true, appends those bytes to the output;
- * otherwise appends LEFT_OUT in their place. */
+ * otherwise appends "..." (LEFT_OUT) in their place. */
 static void take(struct reading *reading, size_t length, bool is_shown) {
     assert(reading->length < sizeof reading->shown);
     size_t size = is_shown ? length : strlen(LEFT_OUT);
@@ -182,9 +184,9 @@ static bool read_phrase(struct reading *reading, const char *pattern) {
     return true;
 }
 
-/* Consumes the phrase that matches the longest part of the remaining message. Returns true if
- * another phrase may follow, which own_words.def allows by listing the consumed phrase with
- * LEADS. */
+/* Finds the phrase of own_words.def that matches the longest text at the start of the remaining
+ * message, and consumes that text. Returns true if matching may continue after the phrase, which is
+ * so for phrases listed with LEADS. Returns false if no phrase matches. */
 static bool read_longest_phrase(struct reading *reading) {
     struct reading best = *reading;
     bool leads = false;

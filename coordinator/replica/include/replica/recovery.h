@@ -1,6 +1,6 @@
-/* The work of `noctuad recover` and `noctuad restore` on a data directory, and their check for
- * peers that still run. Each function runs options->loop until it is done, so the loop must have no
- * other work. */
+/* Reads and replaces the Raft log in a data directory for `noctuad recover` and `noctuad restore`,
+ * and checks for them whether other nodes of the group still run. Each function runs options->loop
+ * until its work is done, so the loop must have no other work. */
 #ifndef REPLICA_RECOVERY_H
 #define REPLICA_RECOVERY_H
 
@@ -10,13 +10,14 @@
 
 /* What a stopped node's data directory holds. */
 struct held_log {
-    /* The state that results from applying the whole log, including uncommitted entries. Its
-     * incarnation is 0 if the node has never been in a group. The caller frees it. */
+    /* The state that results from applying the whole Raft log, including uncommitted entries.
+     * state->incarnation is 0 if the node has never been in a group. The caller frees the state. */
     struct state *state;
-    /* Raft's current term, and the index of its last entry */
+    /* Raft's current term, and the index of the last entry in the log. */
     uint64_t term, last_log_index;
-    /* Each opening of the data directory raises its boot number. This is the number that the next
-     * opening should get. Any other number shows that the node has run since the log was read. */
+    /* The boot number that the data directory should get when it is next opened. The boot number is
+     * a counter that rises each time a process opens the directory. If recovery_replace_log gets
+     * any other number, the node has run since its log was read. */
     uint64_t next_boot;
     bool votes_alone; /* the node is its group's only voter */
 };
@@ -27,19 +28,23 @@ struct held_log {
 enum error_code recovery_read_log(const struct replica_options *options, const char *folder,
                                   struct held_log *ret, struct error *error);
 
-/* Applies the entry RECOVER to `copy`, the lost group's state, and replaces the directory's log
- * with a snapshot of the result. `held` is what recovery_read_log has read from that directory. In
- * `recover`, the caller sets only copy_wall_ms and from_backup. One atomic rename makes the change,
- * so after a crash the directory holds either the old log or the new log. ret_old_log receives the
- * path of the folder that keeps the old log, or "" if that log was empty. */
+/* Founds a new group from `copy`, the state of a group that has lost its quorum or its data.
+ * Applies the entry RECOVER to `copy`, and replaces the Raft log in options->directory with a
+ * snapshot of the result. `held` is what recovery_read_log has read from that directory. In
+ * `recover`, the caller sets only copy_wall_ms and from_backup.
+ *
+ * One atomic rename makes the change, so after a crash the directory holds either the old log or
+ * the new log. ret_old_log receives the path of the folder that keeps the old log, or "" if that
+ * log was empty. */
 enum error_code recovery_replace_log(const struct replica_options *options,
                                      const struct held_log *held, struct state *copy,
                                      struct command_recover recover, char ret_old_log[PATH_MAX],
                                      struct error *error);
 
-/* Checks whether another node of the group is still running. For a few seconds, exchanges HELLO
- * messages with the peers, but refuses every connection after that. Sets *ret_name to the name of a
- * peer that runs and has a log, or to NULL if no such peer answers. */
+/* Checks whether another node of the group is still running. For a few seconds, it connects with
+ * the peers, but drops each connection as soon as the opening HELLO messages have been exchanged.
+ * Sets *ret_name to the name of a peer that runs and has a Raft log, or to NULL if no such peer
+ * answers. */
 enum error_code recovery_call_roll(const struct replica_options *options, const char **ret_name,
                                    struct error *error);
 

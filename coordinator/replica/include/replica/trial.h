@@ -20,15 +20,17 @@ struct trial {
 /* Whether the data directory is locked, which means that the node is running. */
 bool trial_is_locked(const char *directory);
 
-/* Copies the data directory. Also checks the free space and the type of the real file system, which
- * a trial on the copy can't test. The log of a running node isn't copied, because it changes all
- * the time, and the node has already shown that it can be loaded.
+/* Copies the data directory to trial->copy, for a trial start of the node. Also checks the free
+ * space and the type of the real file system, which a start on the copy can't test. The Raft log of
+ * a running node isn't copied, because it changes all the time, and the node has already shown that
+ * it can be loaded.
  *
- * Returns ERROR_UNAVAILABLE if `folder` can't be used for a trial. Any other error means that a
- * real start would fail. */
+ * Returns ERROR_UNAVAILABLE if the temporary folder trial->folder can't be used. Any other error
+ * means that a real start would fail. */
 enum error_code trial_prepare(const struct trial *trial, struct error *error);
 
-/* Replaces the copy's path in the error's message with the path of the real data directory. */
+/* A trial start runs on a temporary copy of the data directory, so its errors name that copy.
+ * Replaces the copy's path in the error's message with the path of the real data directory. */
 void trial_name_real_directory(const struct trial *trial, struct error *error);
 
 #endif

@@ -19,9 +19,9 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
  * FAIL. */
 json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready);
-/* Returns whether the service is expected to be ready for a failover now. That is so if Noctua
- * manages it in a mode other than observe. But it isn't expected while the active region is
- * suspected of being down, during a move or a pause, or while a person's veto is in force. */
+/* Returns whether the service is expected to be ready for a failover now, which requires that
+ * Noctua manages it in a mode other than `observe`. Returns false while the active region is
+ * suspected of being down, during a move or a pause, and while a person's veto is in force. */
 bool document_should_be_ready(const struct facts *facts, uint32_t service);
 /* Returns whether `noctuactl ready` would pass for the service. A veto is ignored here. Writes to
  * `why` the names of the tests of `noctuactl ready` that fail. Only the leader knows enough to

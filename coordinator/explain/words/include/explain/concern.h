@@ -14,34 +14,34 @@
 _Static_assert(ADVICE_SIZE <= CONCERN_TEXT_SIZE, "a concern has room for every command");
 
 enum concern_level {
-    CONCERN_KNOW, /* nobody has to act */
-    /* A person must act if the problem lasts. The level becomes CONCERN_NOW once the concern's
-     * alarm has been sent. */
+    CONCERN_KNOW, /* information only: nobody has to act */
+    /* A problem that needs no action yet, but will if it lasts. The level becomes CONCERN_NOW once
+     * the concern's alarm has been sent. */
     CONCERN_SOON,
-    CONCERN_NOW /* a person must look: `status --check` fails */
+    CONCERN_NOW /* urgent: a person must look now, and `noctuactl status --check` fails */
 };
 
 struct concern {
-    /* `kind` is the number of the concern's row in the table in concerns/concerns.c. It is below
-     * CONCERN_KIND_MAX, and may differ between versions of Noctua. */
+    /* Identifies the kind of concern by the number of its row in the table in concerns/concerns.c.
+     * The number is below CONCERN_KIND_MAX, and may differ between versions of Noctua. */
     uint32_t kind;
     const char *word; /* the concern's short label, such as "BLOCKED" or "vetoed" */
     enum concern_level level;
     /* The service's index in the spec; NONE_INDEX if the concern is about the group or about all
      * services. */
     uint32_t service;
-    /* The region that the concern is about: the one that is down, or the one that a move leaves. It
-     * is NONE_INDEX if there is no such region. */
+    /* The index of the region that the concern is about: the region that is down, or the region
+     * that a move leaves. It is NONE_INDEX if there is no such region. */
     uint32_t region;
-    uint64_t since_wall_ms; /* 0 if unknown */
+    uint64_t since_wall_ms; /* when the concern began; 0 if unknown */
 
     /* The alarm that this node raises for the concern, or ALARM_NONE if it raises none. */
     enum alarm alarm;
     /* The alarm is only sent once the concern has lasted this long without a break. */
     uint32_t page_after_ms;
-    /* A number that rises when something new happens while the alarm is open, such as the epoch of
-     * the latest repair. Normally an alarm pages people only once. The alarm pages them again if
-     * this number has risen since the last page. */
+    /* Lets an open alarm page people again, although an alarm normally pages only once. It is a
+     * number that rises with each new event, such as the epoch of the latest repair of DNS records.
+     * The alarm pages again if the number has risen since its last page. */
     uint64_t news;
     /* True if a person has rejected or vetoed the failover for this outage. That person knows about
      * the outage already. So this concern's alarm is only sent if no other alarm has been sent for

@@ -12,7 +12,8 @@
 #include "core/state.h"
 
 #define OWN_CODE_MAX 48 /* the longest error code of another system that the HTTP port shows */
-/* The most characters in a number or a duration that the HTTP port shows of a message. */
+/* The public HTTP port shows a number or a duration in a message only if it has at most this many
+ * characters. */
 #define OWN_DIGITS_MAX 7
 
 /* Writes the part of `message` that the public HTTP port may show into `ret_text`, and returns

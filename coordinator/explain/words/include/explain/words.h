@@ -35,11 +35,11 @@ json_t *document_format(const char *format, ...) __attribute__((format(printf, 1
 json_t *document_vformat(const char *format, va_list arguments)
     __attribute__((format(printf, 1, 0)));
 json_t *document_number(uint64_t value);
-/* Like document_number, but UINT64_MAX means "unknown" and becomes null. */
+/* Returns `value` as a JSON number, or JSON null if it is UINT64_MAX, which means "unknown". */
 json_t *document_known(uint64_t value);
-/* Like document_number, but 0 means "none" and becomes null. */
+/* Returns `value` as a JSON number, or JSON null if it is 0, which means "none". */
 json_t *document_nonzero(uint64_t value);
-/* Like document_number if `is_known` is true. Otherwise returns null. */
+/* Returns `value` as a JSON number if `is_known` is true, and JSON null otherwise. */
 json_t *document_number_if(bool is_known, uint64_t value);
 json_t *document_bool(bool value);
 /* Returns the time as ISO 8601 text, or null for 0. */
@@ -78,7 +78,8 @@ char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
 char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
                              char text[CLOCK_TEXT_SIZE]);
 
-/* How many gates pass, and how many apply to the move. */
+/* The gates (conditions for a move) in numbers: `total` gates apply to the move, and `passing` of
+ * them pass. */
 struct gate_count {
     uint32_t passing, total;
 };
