@@ -13,9 +13,10 @@ bool fence_is_of_stranger(const struct state *state, const char *text) {
     for (uint32_t i = 0; i < recovery->earlier_count; i++) {
         is_known = is_known || fence.incarnation == recovery->earlier[i];
     }
-    /* Each recovery gives the group a higher incarnation number. A fence with a number below the
-     * oldest known one doesn't count as another group's, because the lost group had already taken
-     * over from that fence's writer. */
+    /* Each recovery gives the group a higher incarnation number, and the state lists the group's
+     * earlier numbers. A fence with an unknown number is another group's, unless that number is
+     * below the oldest one in the list. Such a fence is merely old: a predecessor of this group had
+     * already taken over from the fence's writer. */
     return !is_known && fence.incarnation > recovery->earlier[recovery->earlier_count - 1];
 }
 

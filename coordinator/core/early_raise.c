@@ -11,19 +11,19 @@
 #include "core/move.h"
 #include "plan_rules.h"
 
-/* Returns how many copies (pods, tasks or instances) an early raise asks for. That is normally the
- * number that a move would ask for. But while a standby is still scaled up, the number is limited
- * to that of the last early raise. Otherwise the number could grow with each false alarm: the
- * active region's autoscaler adds copies to work off the backlog, which raises the recorded
- * peak. */
+/* Returns how many copies (pods, tasks or instances) an early raise asks for, when it scales up a
+ * standby before a failover is decided. That is normally the number that a move would ask for. But
+ * while a standby is still scaled up from an earlier suspicion, the number is limited to what was
+ * asked for then. Otherwise the number could grow with each false alarm: the active region's
+ * autoscaler adds copies to work off the backlog, which raises the recorded peak. */
 static uint32_t copies_to_ask(const struct state *state, uint32_t service, uint32_t capacity) {
     uint32_t wanted = capacity_wanted(state, service, capacity);
     uint32_t last = state->services[service].early_copies[capacity];
     return last != 0 && last < wanted ? last : wanted;
 }
 
-/* Whether an early raise would ask for more copies (pods, tasks or instances) than a standby runs
- * anyway. */
+/* Whether an early raise (scaling up a standby before a failover is decided) would ask for more
+ * copies (pods, tasks or instances) than a standby runs anyway. */
 static bool exceeds_standby(const struct state *state, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];
     bool exceeds = false;

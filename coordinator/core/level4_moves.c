@@ -62,10 +62,10 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
     const struct execution *execution = &state->services[service].execution;
     if (kind == STEP_DNS) {
         uint32_t users = move_users_region(&state->services[service]);
-        /* Change a zone only if the region to which that zone points now is dead. That region is
-         * normally `users`. But `users` becomes the destination as soon as the first zone has been
-         * changed, while the other zones still point to the origin. In that case, test whether the
-         * origin is dead. */
+        /* The destination is down, so change a zone only if the region to which that zone points
+         * now is dead. That region is normally `users`. But `users` becomes the destination as soon
+         * as the first zone has been changed, while the other zones still point to the origin. In
+         * that case, test whether the origin is dead. */
         return (users == execution->to ? origin : standing_of(state, service, users)) ==
                STANDING_DEAD;
     }
@@ -73,10 +73,10 @@ static bool may_go_to_down_region(const struct state *state, uint32_t service, e
         return origin == STANDING_DEAD || (move_is_persons_failover(execution) &&
                                            standing_is_starting(state, service, execution->to));
     }
-    /* The step is `switch`. A cold standby (a region scaled to zero) counts as dead if its checks
-     * don't pass within the time that it has to start. But some checks can't pass until their
-     * region is the active one. So a failover out of a dead region switches to such a standby
-     * anyway, unless the move could be redirected to a third region. */
+    /* The step is `switch`, and the destination is down. A cold standby (a region scaled to zero)
+     * counts as dead if its checks don't pass within the time that it has to start. But some checks
+     * can't pass until their region is the active one. So a failover out of a dead region switches
+     * to such a standby anyway, unless the move could be redirected to a third region. */
     return execution->kind == EXECUTION_FAILOVER && origin == STANDING_DEAD &&
            capacity_is_cold(state, service, execution->to) &&
            standing_of(state, service, execution->to) == STANDING_DEAD &&
@@ -115,12 +115,13 @@ enum move_hold level4_hold_of(const struct state *state, uint32_t service, enum 
 
 /* --- when the destination is dead --- */
 
-/* Whether Noctua may give up the open move by itself. In these cases it may not:
+/* Whether Noctua may end, undo or redirect the open move by itself. In these cases it may not:
  *
  * - The move is a person's failover, or a person's move of a half-moved service. The person may
  *   know of a danger that no check sees.
  * - The move forces a new config on the replica set. That config leaves out the members in the
  *   region that the service is leaving.
+ * - The move is being cancelled, or a person has skipped the gate `target_healthy`.
  * - The move's destination is the active region, so there is no region to return to. */
 bool level4_may_be_given_up(const struct service *service) {
     const struct execution *execution = &service->execution;
@@ -305,9 +306,9 @@ void level4_turn(struct apply *a) {
     struct execution *execution = &s->execution;
     assert(!execution->is_ruled);
     bool undoes = c->to == s->active;
-    /* An undo or a first redirection only continues the old move. So it adds nothing to the number
-     * that `max_moves` limits if the old move was already counted, or was a person's move. A second
-     * or later redirection is always counted as a new move. */
+    /* An undo or a first redirection only continues the old move. So it doesn't count towards the
+     * limit `max_moves` if the old move was already counted, or was a person's move. A second or
+     * later redirection is always counted as a new move. */
     bool was_counted = !execution->automatic || execution->is_counted;
     bool is_counted = was_counted && (undoes || execution->turn != TURN_REDIRECT);
     note_failed_start(a->state, c->service);
@@ -318,8 +319,9 @@ void level4_turn(struct apply *a) {
     execution->is_counted = is_counted;
     for (uint32_t i = 0; undoes && i < execution->step_count; i++) {
         if (execution->steps[i].kind == STEP_BEFORE_SWITCH) {
-            /* The old move's runbook may have made the active region's database read-only. The undo
-             * runs that runbook in the opposite direction, and may switch only if it succeeds. */
+            /* The old move's runbook `before_switch` may have made the active region's database
+             * read-only. The undo runs that runbook in the opposite direction, and may switch only
+             * if it succeeds. */
             execution->steps[i].continue_on_failure = false;
         }
     }
@@ -386,9 +388,9 @@ const char *level4_capacity_objection(const struct state *state, uint32_t servic
     return error == CORE_OK ? NULL : core_error_text(error);
 }
 
-/* Whether the origin still gets its lease although a move is open. In a switchover, and in a
- * failover caused by many failing probes, the origin is alive, so it keeps the lease until the
- * cut-over begins. */
+/* Whether the origin (the region being left) still gets its lease although a move is open. In a
+ * switchover, and in a failover caused by many failing probes, the origin is alive, so it keeps the
+ * lease until the cut-over begins. */
 bool level4_keeps_lease(const struct execution *execution) {
     const struct step *lease = execution_find_step(execution, STEP_LEASE);
     bool leaves_living = execution->kind == EXECUTION_SWITCHOVER || execution->of_errors;

@@ -5,8 +5,9 @@
 
 #include "core/pace.h"
 
-/* The time allowed for committing the log entries from SWITCH to ATTEMPT, and for reading and
- * writing a zone. Together they take about ten network round trips. */
+/* The time allowed for committing the log entries from the change of the active region (SWITCH) to
+ * the announcement of the DNS request (ATTEMPT), and for reading and writing a zone. Together they
+ * take about ten network round trips. */
 #define SWITCH_MS 2000
 /* AWS says that a change usually reaches all of Route 53's name servers within this time. */
 #define SYNC_MS 60000

@@ -67,14 +67,16 @@ enum served_result url_judge_finding(const struct url_finding *finding, enum url
     if (outcome == URL_WORKS) {
         return SERVED_YES;
     }
-    /* A rate limit applies to this node's address, and says nothing about other clients. */
+    /* Status 429 (too many requests) is a rate limit on this node's address, and so doesn't show
+     * whether users are served. */
     if (outcome <= URL_NO_LOOKUP || finding->status == TOO_MANY_REQUESTS) {
         return SERVED_UNKNOWN;
     }
     bool fails_everybody = outcome == URL_EXPIRED || outcome == URL_OTHER_NAME ||
                            (outcome == URL_STATUS && finding->status >= FIRST_SERVER_ERROR);
-    /* A firewall may cause these outcomes, and each region has its own firewall. So they count as a
-     * failure only if this node's requests have worked in the same region before. */
+    /* A firewall may keep this node from connecting or from getting an answer, and each region has
+     * its own firewall. So such an outcome counts as a failure for users only if this node's
+     * requests have worked in the same region before. */
     bool may_be_blocked = outcome <= URL_NO_HANDSHAKE || outcome == URL_NO_ANSWER;
     bool has_worked = may_be_blocked ? before == URL_WORKED_THERE : before != URL_WORKED_NOWHERE;
     return fails_everybody || has_worked ? SERVED_NO : SERVED_UNKNOWN;

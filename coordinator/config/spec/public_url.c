@@ -50,8 +50,8 @@ static bool read_url(const struct service_reader *s, const struct yaml_node *nod
     return true;
 }
 
-/* Returns true if the service has a record other than TXT with this name. If `name` is NULL, any
- * name matches. */
+/* Returns true if the service has a DNS record with this name whose type isn't TXT. If `name` is
+ * NULL, any name matches. */
 static bool has_address_record(const struct spec_service *service, const char *name) {
     bool has = false;
     for (uint32_t i = 0; i < service->record_count; i++) {

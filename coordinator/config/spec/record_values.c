@@ -28,10 +28,11 @@ static const char *last_label(const char *name) {
     return dot == NULL ? name : dot + 1;
 }
 
-/* Looks for an earlier region of the spec whose alias has the same zone_id as this region's,
- * although the two aliases point to endpoints in different AWS regions. Returns that region, or
- * NONE_INDEX. Skips regions whose correct ID Noctua knows, because judge_zone_id checks those
- * against the known ID. */
+/* Each AWS region has its own hosted zone IDs for its endpoints, so a shared ID is a mistake. Looks
+ * for an earlier region of the spec whose alias has the same zone_id as this region's, although the
+ * two aliases point to endpoints in different AWS regions. Returns that region, or NONE_INDEX.
+ * Skips regions whose correct ID Noctua knows, because judge_zone_id checks those against the known
+ * ID. */
 static uint32_t find_same_zone_id(const struct judged *judged, uint32_t region) {
     const struct spec_record_value *value = &judged->record->value[region];
     char own[NAME_SIZE], others[NAME_SIZE];
@@ -46,8 +47,8 @@ static uint32_t find_same_zone_id(const struct judged *judged, uint32_t region) 
     return NONE_INDEX;
 }
 
-/* Checks an alias whose target has a hosted zone that Noctua doesn't know. Returns the reason why
- * the alias's zone_id must be wrong, or NULL if it may be right. */
+/* Checks the zone_id of a Route 53 alias when Noctua doesn't know the correct ID for the alias's
+ * target. Returns the reason why the alias's zone_id must be wrong, or NULL if it may be right. */
 static const char *why_not_zone_of_target(const struct judged *judged, uint32_t region) {
     const struct spec_record *record = judged->record;
     const struct spec_record_value *value = &record->value[region];
@@ -59,8 +60,8 @@ static const char *why_not_zone_of_target(const struct judged *judged, uint32_t 
                      "use `cname`";
     }
     /* If the alias's zone_id is that of the record's own zone, the alias's target must be in that
-     * zone. Compare only the last labels of the two names, because a private zone may be a whole
-     * top-level domain, such as "internal". */
+     * zone. To test that, compare only the last labels of the target's name and the record's name,
+     * because a private zone may be a whole top-level domain, such as "internal". */
     if (is_own_zone && (alias_target_kind(value->text) != ALIAS_TARGET_OTHER ||
                         !text_equal(last_label(value->text), last_label(record->name)))) {
         return "that is the record's own zone; write the id that AWS gives for the target";

@@ -20,8 +20,8 @@ static bool is_under_way(const struct execution *execution) {
     return execution->begun_index != 0 && execution_is_moving(execution);
 }
 
-/* Saves in `before` where the service was according to the recovered state. The adoption that
- * follows the recovery needs that. */
+/* Saves in `s->before` where the service was according to the copy of the lost group's state. The
+ * adoption that follows the recovery needs that information. */
 static void remember_service(const struct state *state, struct service *s) {
     const struct execution *execution = &s->execution;
     bool moves = execution_kind_moves(execution->kind);
@@ -54,7 +54,8 @@ static void end_execution(struct apply *a, uint32_t service) {
         }
         bool was_sent = step->attempts > 0;
         if (was_sent && step->kind == STEP_DNS && step->zone != TARGET_NUMBER_OF_LATCH) {
-            s->armed = false; /* the records may no longer follow the latch */
+            /* The sent change may have replaced the DNS records that follow the latch. */
+            s->armed = false;
         }
         bool is_owed =
             was_sent && step_is(step->kind, CLASS_FENCED) && debt_add(a, service, i) == CORE_OK;

@@ -17,10 +17,11 @@
 #include "core/clocks.h"
 #include "core/errors.h"
 
-/* How long the rule holds it against a region that a step failed there, or that its copies (pods,
- * tasks or instances) didn't start in time. */
+/* How long the rule remembers, as a flaw of a possible destination, that a step failed in that
+ * region, or that the region's copies (pods, tasks or instances) didn't start in time. */
 #define REMEMBER_MS UINT64_C(3600000)
-/* A region that fails many probes may look dead by chance, but not for longer than this time. */
+/* A region that fails many probes may be voted down by chance while it still serves users. If it
+ * counts as dead for this long, the rule takes its death as certain. */
 #define CHANCE_MS UINT64_C(30000)
 #define LONG_WAIT 4 /* a long wait lasts this many times `confirm` */
 #define STILL_BETTER_FACTOR 2
@@ -30,7 +31,8 @@ struct judging {
     const struct situation *is;
     const struct move_facts *move;
     struct ruling *ruling;
-    /* Whether the users' region is lost: it is dead, or its primary can't return (find_lost). */
+    /* Whether the region to which users are sent is dead, or has lost the MongoDB primary and can't
+     * get it back (find_lost). */
     bool is_lost;
 };
 
@@ -38,14 +40,16 @@ static bool is_destination(const struct judging *j, uint32_t r) {
     return j->move->mover != MOVER_NONE && j->move->to == r;
 }
 
-/* Whether there is a move, and it leads away from the users' region. An undo doesn't. */
+/* Whether there is a move that leads away from the region to which users are sent now. False for an
+ * undo, which leads back to that region. */
 static bool is_leaving(const struct judging *j) {
     return j->move->mover != MOVER_NONE && j->move->to != j->is->users;
 }
 
-/* Returns `deadline_ms`, limited to `most_ms` from now. The limit gives a real time to a deadline
- * that is still RULING_UNDATED, and corrects a deadline that was set before the clocks went back. A
- * deadline that exceeds the limit by no more than the clocks may differ is left unchanged. */
+/* Returns `deadline_ms`, limited to `most_ms` from now. The limit replaces the placeholder
+ * RULING_UNDATED (a wait that hasn't begun) with a real time, and corrects a deadline that was set
+ * before the clocks went back. A deadline that exceeds the limit by no more than the clocks may
+ * differ is left unchanged. */
 static uint64_t at_most(const struct judging *j, uint64_t deadline_ms, uint64_t most_ms) {
     uint64_t latest_ms = j->is->now_ms + most_ms;
     return deadline_ms > latest_ms + CLOCK_SPREAD_MAX_MS ? latest_ms : deadline_ms;
@@ -81,9 +85,9 @@ static bool may_be_stopped(const struct judging *j, uint32_t r) {
     if (is_deprived(j, r) && is_leaving(j) && is_cutting_over && !is_voted_down(j, r)) {
         return true;
     }
-    /* An outage is blamed on a runbook only if it begins while the region is settled (up for at
-     * least `confirm`). If a destination was already down when the runbook began, the outage counts
-     * against that destination. */
+    /* A runbook may restart a region's application, but it is blamed for an outage only if the
+     * region had been up for at least `confirm` when the outage began. If a destination was already
+     * down when the runbook began, the outage counts against that destination. */
     if (standing_is_settled(is->regions[r].standing)) {
         return is_restarted(j, r) || (is_deprived(j, r) && excused_ms != 0);
     }
@@ -128,17 +132,18 @@ static bool is_steady(const struct judging *j, uint32_t r) {
             (region->is_voted_alive || is_destination(j, r) || r == j->is->users));
 }
 
-/* Returns whether the users' region is lost: it is dead and Noctua's own steps don't explain that,
- * or its primary has left and can't be promoted there again. A region that was lost stays lost for
- * as long as it is voted down. */
+/* Returns whether the region to which users are sent is *lost*. It is lost if it is dead and
+ * Noctua's own steps don't explain that, or if the MongoDB primary has left it and no member there
+ * can be promoted again. A region that was lost stays lost for as long as it is voted down. */
 static bool find_lost(const struct judging *j) {
     const struct situation *is = j->is;
     bool was_lost = is->last->is_lost && is->last->users == is->users;
     bool is_dead = is->regions[is->users].standing == STANDING_DEAD ||
                    (is_voted_down(j, is->users) && (is->is_confirmed_dead || was_lost));
-    /* 6. The step `switch` ends the old region's checks that have `standby: skip`. If the failing
-     * check was among them, the region only seems to have recovered. So the region stays lost,
-     * unless the destination is down or users can't be sent there. */
+    /* 6. After the step `switch`, the nodes no longer run the old region's checks that have
+     * `standby: skip`. If the failing check was among them, a dead region then seems to have
+     * recovered. So keep treating that region as unable to serve, unless the move's destination is
+     * down or users can't be sent there. */
     bool may_be_dead = was_lost && is->has_lost_checks && !is_voted_down(j, j->move->to) &&
                        is->regions[j->move->to].can_get_users;
     return (is_dead && !ruling_excuses(j->ruling, is->users)) || may_be_dead || is->cannot_return;
@@ -146,9 +151,10 @@ static bool find_lost(const struct judging *j) {
 
 /* --- notes that the rule carries from one ruling to the next --- */
 
-/* Updates the notes about the copies (pods, tasks or instances) that a move has asked for in the
- * region: when they are overdue (`due_ms`), and whether the region has answered or has been dead
- * since the request. */
+/* Updates three notes about a move's request to start copies (pods, tasks or instances) in the
+ * region. `due_ms` is the time by which the copies must be ready. `has_answered` says that the
+ * region has been voted alive since the request. `was_dead` says that the region or its platform
+ * has been dead since the request, and so may have missed it. */
 static void note_copies(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     const struct region_facts *region = &is->regions[r];
@@ -162,8 +168,8 @@ static void note_copies(const struct judging *j, uint32_t r) {
     if (is_leaving(j) && is_destination(j, r) && is->ready_within_ms != 0) {
         bool is_new_move = is->last->epoch != j->move->epoch;
         /* A new move starts a new deadline for scaling up only if a person or a schedule ordered
-         * the move, or if the region answered after the last request to scale up. So repeated
-         * automatic moves can't keep extending the deadline. */
+         * the move, or if the region was voted alive after the last request to scale up. So
+         * repeated automatic moves can't keep extending the deadline. */
         if (notes->due_ms == 0 ||
             (is_new_move && (j->move->mover != MOVER_NOCTUA || notes->has_answered))) {
             notes->due_ms = is->now_ms + is->ready_within_ms;
@@ -171,8 +177,8 @@ static void note_copies(const struct judging *j, uint32_t r) {
         }
         notes->due_ms = at_most(j, notes->due_ms, is->ready_within_ms);
         /* If the step `capacity` has already ended with too few copies (pods, tasks or instances),
-         * let their deadline expire now. Users whose region is lost shouldn't wait for copies that
-         * the platform has refused. */
+         * let their deadline expire now. Users whose present region can't serve them shouldn't wait
+         * for copies that the platform has refused. */
         if (j->is_lost && j->move->gets_too_few && notes->due_ms > is->now_ms) {
             notes->due_ms = is->now_ms;
         }
@@ -213,9 +219,9 @@ static uint64_t find_certain_ms(const struct judging *j) {
 /* --- 7. Two limits keep moves from repeating endlessly (state_apply enforces them) --- */
 
 /* Returns the new value of `trial_ms`, which is nonzero from the users' arrival in a region until
- * that region has answered (has been seen up). A move out of such a region is exempt from
- * `cooldown` and `max_moves`. Votes from just after the arrival may be based on earlier probes, so
- * the region has answered only if it is voted alive `notice_ms` or more after the arrival. */
+ * that region is seen up. While the value is nonzero, a move out of that region is exempt from
+ * `cooldown` and `max_moves`. Votes from just after the arrival may rest on earlier probes, so a
+ * vote of "alive" counts only once the checks have had time to notice a failure (`notice_ms`). */
 static uint64_t find_trial_ms(const struct judging *j) {
     const struct situation *is = j->is;
     bool have_moved = is->last->epoch != 0 && is->last->users != is->users;
@@ -230,9 +236,9 @@ static uint64_t find_trial_ms(const struct judging *j) {
 }
 
 /* After two cut-overs that moved no users, another may begin only if the users' region stays dead
- * for four times `confirm`. This function sets `retry_ms` to the end of that wait. The region was
- * already down for `confirm` when it became lost, so three times `confirm` remain. That remainder
- * is doubled if the region has once recovered after such a wait had run out. */
+ * for four times `confirm`. This function sets `retry_ms` to the end of that wait. The region had
+ * already been down for `confirm` when it began to count as dead, so three times `confirm` remain.
+ * That remainder is doubled if the region has once recovered after such a wait had run out. */
 static void note_backoff(const struct judging *j) {
     const struct situation *is = j->is;
     const struct ruling *last = is->last;
@@ -248,10 +254,12 @@ static void note_backoff(const struct judging *j) {
     j->ruling->retry_ms = j->is_lost ? retry_ms : 0;
 }
 
-/* After two cut-overs that moved no users, a region that was down must be up for `confirm` plus
- * `notice_ms` before it becomes a new destination. Otherwise a region that keeps dying just after
- * `confirm` would be tried again and again. This function sets `doubted_ms` to the end of that
- * wait. */
+/* After two cut-overs that moved no users, a region that has come back from an outage must stay up
+ * longer than usual before it becomes a new destination. It must be up for `confirm`, and then for
+ * the time that the checks need to notice a new failure (`notice_ms`, which also includes the time
+ * for users to follow the latch, if the move has written it). Otherwise a region that always dies
+ * again after being up for little more than `confirm` would be tried again and again. This function
+ * sets `doubted_ms` to the end of that wait. */
 static void note_doubt(const struct judging *j, uint32_t r) {
     struct region_notes *notes = &j->ruling->regions[r];
     uint64_t until_ms = j->is->was_fruitless && j->is->regions[r].standing == STANDING_RETURNED
@@ -292,16 +300,16 @@ static bool is_starting(const struct judging *j, uint32_t r) {
     return j->is->regions[r].is_cold && !is_overdue(j, r);
 }
 
-/* Whether users whose region is lost may be sent to this cold standby, although it hasn't passed
- * its checks within `ready_within`. That is worth trying, because some checks pass only in the
- * active region. There are two exceptions:
+/* Whether users whose present region can't serve them may be sent to this cold standby, although it
+ * hasn't passed its checks within `ready_within`. That is worth trying, because some checks pass
+ * only in the active region. There are two exceptions:
  *
- * If the users' present region has never answered them either (`trial_ms`), they must not be sent
- * on from one untested region to the next.
+ * The users' present region hasn't been seen up since they arrived there (`trial_ms`). They must
+ * not be sent on from one untested region to the next.
  *
- * If the open move's destination has answered and is down now, it has died. A standby that answered
- * only during an earlier move doesn't count as having died, because it may have been scaled down
- * since. */
+ * The standby is the open move's destination, was voted alive after it was scaled up, and is down
+ * now, so it has really died. This doesn't apply to a standby that was alive only during an earlier
+ * move, because it may have been scaled down since. */
 static bool is_last_resort(const struct judging *j, uint32_t r) {
     bool has_died = j->ruling->regions[r].has_answered && is_destination(j, r);
     return j->is_lost && j->is->regions[r].is_cold && is_overdue(j, r) && is_voted_down(j, r) &&
@@ -314,8 +322,8 @@ static uint32_t rank_of(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &j->is->regions[r];
     const bool flaws[] = {
         r != j->is->approved,
-        /* If a change of destination needs a person's permission, prefer the present destination to
-         * waiting for that person. */
+        /* If Noctua needs a person's permission to change the move's destination, prefer to keep
+         * the present destination, so that users don't have to wait for that person. */
         j->move->needs_permission && !is_destination(j, r),
         !region->can_get_users,
         is_last_resort(j, r) || (region->is_cold && region->is_silent),
@@ -334,7 +342,8 @@ static uint32_t rank_of(const struct judging *j, uint32_t r) {
     return rank;
 }
 
-/* Returns the reason to give for a region for which is_steady is false. */
+/* Returns the reason to report for a region that isn't known to have been up for `confirm`
+ * (is_steady is false), such as that it is down, has only just come back, or is still starting. */
 static enum reason why_unsteady(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &j->is->regions[r];
     if (!is_voted_down(j, r)) {
@@ -346,10 +355,11 @@ static enum reason why_unsteady(const struct judging *j, uint32_t r) {
     return is_overdue(j, r) ? REASON_NOT_STARTED : REASON_STARTING;
 }
 
-/* --- 3. What a destination must offer depends on whether the users' region is lost --- */
+/* --- 3. What a destination must offer depends on whether users are still served --- */
 
-/* Whether region `r` fails far fewer probes than the users' region. Measured rates vary by chance,
- * so a cut-over that has already paused users is continued for a smaller difference. */
+/* Whether region `r` fails far fewer probes than the region to which users are sent now. Once a
+ * cut-over to `r` has begun, a smaller difference is enough. That cut-over has already interrupted
+ * the users, and shouldn't be given up because the measured rates vary by chance. */
 static bool is_clearly_better(const struct judging *j, uint32_t r) {
     bool has_begun = is_destination(j, r) && j->move->has_cut_over;
     uint32_t factor = has_begun ? STILL_BETTER_FACTOR : ERRORS_BETTER_FACTOR;
@@ -384,9 +394,10 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
         {REASON_DOUBTED, is_new_try && j->ruling->regions[r].doubted_ms != 0},
         {REASON_FRUITLESS, is_new_try && j->move->mover != MOVER_NONE && is->is_bounded},
         {REASON_NO_DNS, !region->can_get_users && is_new_try && is->was_fruitless},
-        /* The remaining rows apply while the users' region still answers: don't disturb its users
-         * for a region that can't serve them better. REASON_FAILED also applies during an undo, so
-         * that the undo isn't replaced by a move to a region where a step has failed. */
+        /* The remaining rows apply while the users' present region can still serve them: don't
+         * disturb the users for the sake of a region that can't serve them better. REASON_FAILED
+         * also applies during an undo, so that the undo isn't replaced by a move to a region where
+         * a step has failed. */
         {REASON_NO_DNS, !j->is_lost && !region->can_get_users && is->has_parts},
         {REASON_FEW_COPIES, !j->is_lost && lacks_copies(j, r)},
         {REASON_ERRORS, !j->is_lost && has_too_many_errors(j, r)},
@@ -401,7 +412,8 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
 }
 
 /* Returns the first reason, in the order of reasons.def, that rules the region out, or REASON_NONE.
- * For the destination of a switchover, reasons that the person has waived are ignored. */
+ * For the destination of a switchover, the reasons that the person accepted when ordering the
+ * switchover (`waived`) are ignored. */
 static enum reason lack_of(const struct judging *j, uint32_t r) {
     uint32_t lacks = find_lacks(j, r) & ~(is_destination(j, r) ? j->ruling->waived : 0);
     return lacks == 0 ? REASON_NONE : (enum reason)__builtin_ctz(lacks);
@@ -441,8 +453,8 @@ static void allow_rest(const struct judging *j) {
     }
 }
 
-/* Decides how far the move may go while the users' region still answers. That region keeps its
- * lease and its database until the destination is ready. */
+/* Decides how far the move may go while the region to which users are sent can still serve them.
+ * That region keeps its lease and its database until the destination is ready. */
 static void allow_from_answering(const struct judging *j) {
     uint32_t to = j->move->to;
     assert(is_leaving(j) && !j->is_lost);
@@ -469,11 +481,12 @@ static void allow_from_answering(const struct judging *j) {
     }
 }
 
-/* Decides how far the move may go when the users' region is lost (see find_lost). If the service
- * has a database to promote, the cut-over begins at once, without waiting for the destination. If
- * the service has only a lease, the users' region keeps the lease until the destination is ready
- * for the switch, in case that region recovers. A region that may only look dead by chance likewise
- * keeps its lease and its database. */
+/* Decides how far the move may go when the old region, to which users are still sent, is dead or
+ * can't get its MongoDB primary back. If the service has a database to promote, the cut-over begins
+ * at once, without waiting for the destination. If the service has only a lease, the old region
+ * keeps the lease until the destination is ready for the switch, in case the old region recovers.
+ * An old region that was already failing many probes may have been voted down by chance, so while
+ * its death is uncertain, it likewise keeps its lease and its database. */
 static void allow_from_lost(const struct judging *j) {
     uint32_t to = j->move->to;
     bool may_be_alive =
@@ -495,9 +508,9 @@ static void allow_from_lost(const struct judging *j) {
 
 /* Decides how far a move may go that Noctua never replaces, such as a person's failover. The person
  * may know of a danger that no check sees, so the move waits only for the destination to scale up,
- * and for a destination that is down. Even then the steps before `switch` may run if the users'
- * region is dead or a cold standby is still starting, because those steps may bring the destination
- * up. */
+ * and for a destination that is down to recover. While the destination is down, the steps before
+ * `switch` may still run if the users' present region is dead, or if the destination is a cold
+ * standby that is still starting, because those steps may bring the destination up. */
 static void allow_persons_move(const struct judging *j) {
     uint32_t to = j->move->to;
     bool is_cold = j->is->regions[to].is_cold;
@@ -545,16 +558,17 @@ static bool is_paused_without_lease(const struct judging *j) {
 }
 
 /* Whether there is still a reason to leave the users' region. An ordered switchover is a reason in
- * itself. A failure stays a reason unless that region is healthy again, still has its lease and
- * database, and the cut-over hasn't begun. */
+ * itself. A failure stops being a reason only if that region is healthy again and still has its
+ * lease and database, and the cut-over hasn't begun. */
 static bool has_reason(const struct judging *j) {
     const struct situation *is = j->is;
     if (j->move->has_lapsed || is_paused_without_lease(j)) {
         return false;
     }
     if (!is_leaving(j)) {
-        /* The move leads to the users' region, as an undo does. Such a move is interrupted only if
-         * that region is lost, and only before the switch. */
+        /* The move leads to the region to which users are already sent, as an undo does. There is a
+         * reason to go elsewhere only if that region is dead or can't get its MongoDB primary back,
+         * and only before the move has switched. */
         return j->is_lost && !j->move->has_switched;
     }
     bool is_whole = !is->is_deprived && !j->move->has_cut_over;
@@ -580,9 +594,11 @@ static uint64_t find_patience_ms(const struct judging *j) {
     if (is_certain || lacks_only_lease) {
         return 0;
     }
-    /* 7. After two cut-overs that moved no users, wait longer before an undo to a lost region.
-     * Otherwise the lease and the database would go back and forth between a dead region and a
-     * destination that keeps failing. */
+    /* 7. Here the rule wants to undo the move and give the lease and the database back to the
+     * region to which users are still sent, although that region is dead or can't get its primary
+     * back. If two cut-overs have already ended without moving the users, wait longer before this
+     * undo. Otherwise the lease and the database would go back and forth between a dead region and
+     * a destination that keeps failing. */
     if (is->was_fruitless && j->is_lost && is->is_deprived && j->ruling->to == is->users) {
         return 2 * LONG_WAIT * is->confirm_ms;
     }
@@ -621,8 +637,9 @@ static void plan_turn(const struct judging *j) {
         ruling->differs_ms + j->move->may_arrive_ms > ruling->turn_ms) {
         ruling->turn_ms = ruling->differs_ms + j->move->may_arrive_ms;
     }
-    /* 4. The lease and the database can't be brought back to a region that is down and whose nodes
-     * are silent too. So postpone the undo, unless a person's pause has caused the undo. */
+    /* 4. An undo would give the lease and the database back to the region to which users are still
+     * sent. That is impossible while the region is down and its nodes are silent too. So postpone
+     * the undo, unless a person's pause has caused it. */
     if (ruling->to == is->users && is->is_deprived && is->regions[is->users].is_silent &&
         is_voted_down(j, is->users) && ruling->reason != REASON_PAUSED) {
         ruling->turn_ms = RULING_UNDATED;
@@ -634,10 +651,10 @@ static void plan_turn(const struct judging *j) {
     }
 }
 
-/* --- the rule; 4. Without a reason or a destination, the answer is the users' region --- */
+/* --- the rule; 4. With no reason to move, or no destination, the users' region is chosen --- */
 
 /* Fills in the ruling about the open move: where the service should be, how far the move may go
- * now, and when the move is to be replaced if it leads elsewhere. */
+ * now, and, if the move leads to the wrong region, when it is to be ended, undone or redirected. */
 static void judge_move(const struct judging *j) {
     const struct move_facts *move = j->move;
     struct ruling *ruling = j->ruling;
@@ -655,9 +672,10 @@ static void judge_move(const struct judging *j) {
     }
 
     if (ruling->to != move->to) {
-        /* A move that is to be replaced may only prepare. But if it has switched, and its only
-         * trouble is that DNS can't be changed, it keeps trying to change the records until it is
-         * replaced. */
+        /* The move leads to a region that the rule no longer chooses, so it may take only steps
+         * that users don't notice. But if it has already switched, and its only trouble is that DNS
+         * can't be changed, it keeps trying to change the records until it is undone or
+         * redirected. */
         bool lacks_only_dns =
             move->has_switched && find_lacks(j, move->to) == REASON_BIT(REASON_NO_DNS);
         allow(j, lacks_only_dns ? ALLOW_ALL : ALLOW_PREPARING, why_replaced(j, lacks[move->to]));

@@ -22,8 +22,8 @@
 #define DNS_STUCK_ATTEMPTS 3
 #define DNS_STUCK_MS 30000
 
-/* A step at the replica set counts as failed if it has delayed the switch for this long. The time
- * is enough for three attempts to hand the primary over. */
+/* A step that changes the MongoDB replica set counts as failed if it has delayed the switch for
+ * this long. The time is enough for three attempts to hand the primary over. */
 #define SET_STUCK_MS 90000
 
 /* The context of one call of situation_read. */
@@ -34,14 +34,16 @@ struct reading {
     const struct service *s;
     const struct spec_service *spec;
     struct mongo_view view;
-    bool knows_set; /* `view` lists the set's members, or the service has no replica set */
+    /* True if `view` lists the replica set's members, or if the service has no replica set. */
+    bool knows_set;
     bool zones_fail;
     bool is_step_of_run; /* a step of an open runbook run has ordered the last move */
 };
 
-/* Whether the rule must judge the service's last move. The move must have been opened under the
- * rule (feature level 5). It must be open and not being cancelled, or else have lapsed (been
- * dropped before it sent anything) in a way that a TURN entry may still undo. */
+/* Whether the rule for moves must judge the service's last move. The move must have been opened at
+ * feature level 5 or above, where that rule applies. It must also be open and not being cancelled,
+ * with one exception: a failover that replaced another move and was then dropped before it sent
+ * anything is judged too, because the other move's changes may still have to be undone. */
 static bool is_judged(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool goes_on = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
@@ -95,8 +97,9 @@ static enum reason find_failing_gate(const struct reading *r, uint32_t region,
         return REASON_MAINTENANCE;
     }
     /* `max_active` limits how many services may be active in a region. A service with an open move
-     * already counts towards its destination's limit, so the limit isn't tested again. The
-     * exception is a switchover that is still waiting for the destination to scale up. */
+     * already counts towards its destination's limit, so the limit isn't tested again for that
+     * destination. It is still tested for a switchover that is waiting for its destination to scale
+     * up. */
     bool has_place = is_destination && !execution_is_preparing(&r->s->execution);
     if (!destination_has_values(r->state, r->service, region) ||
         !(has_place || destination_has_room(r->state, r->service, region)) ||
@@ -108,7 +111,8 @@ static enum reason find_failing_gate(const struct reading *r, uint32_t region,
         return REASON_ERRORS; /* state_apply would refuse this destination */
     }
     /* If there is no view of the replica set, as just after an election, don't rule out the open
-     * move's destination. A missing reading must never cause a move to be replaced. */
+     * move's destination. A missing reading must never cause a move to be ended, undone or
+     * redirected. */
     return is_destination && !r->knows_set ? REASON_NONE : find_set_lack(r, region, is_destination);
 }
 
@@ -210,8 +214,9 @@ static void read_steps(const struct execution *execution, uint64_t now_ms,
     move->has_all_copies = move->has_all_copies || is_wait_released;
 }
 
-/* Fills in the facts that follow from the move's changes of zones and of the latch. Also corrects
- * the users' region if the name servers show a change for which no reply has come. */
+/* Fills in the facts that follow from the move's changes of zones and of the latch. If the name
+ * servers show a DNS change for which no reply has come, also sets `is->users` to the region to
+ * which that change sends the users. */
 static void read_dns_steps(struct reading *r, struct situation *is) {
     const struct execution *execution = &r->s->execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -235,10 +240,10 @@ static void read_dns_steps(struct reading *r, struct situation *is) {
             is->move.may_arrive_ms = shows_ms;
         }
     }
-    /* A zone's API may have applied a change, and died before it replied. The name servers then
-     * still show the change, and the users count as moved to the active region. One changed zone is
-     * enough: an undo would help the users of the other zones, but strand the users of this
-     * zone. */
+    /* A zone's API may have applied the move's DNS change, and died before it replied. If the name
+     * servers show that change, count the users as moved to the active region, which is the move's
+     * destination. One changed zone is enough: an undo would help the users of the other zones, but
+     * strand the users of the changed zone. */
     uint32_t left_regions = r->input->readings[r->service].left_regions;
     if (is->move.may_arrive_ms != 0 && (left_regions >> is->users & 1) != 0) {
         is->users = r->s->active;
@@ -246,8 +251,8 @@ static void read_dns_steps(struct reading *r, struct situation *is) {
 }
 
 /* Whether the nodes stop running a critical check in the region once it is no longer active
- * (`standby: skip`). That isn't so for a cold standby, which the nodes keep probing while a move is
- * leaving it. */
+ * (`standby: skip`). Returns false for a region that is scaled to zero while it is a standby,
+ * because the nodes keep probing such a region while a move is leaving it. */
 static bool skips_some_check(const struct reading *r, uint32_t region) {
     bool skips = false;
     for (uint32_t c = 0; c < r->spec->check_count; c++) {

@@ -22,7 +22,8 @@ struct balancer {
     /* True if the target group has targets, but no load balancer uses the group. AWS doesn't check
      * the health of such a group's targets. */
     bool is_idle;
-    /* The numbers of targets that are healthy, and that are neither healthy nor draining. */
+    /* `healthy` counts the balancer's healthy targets (registered tasks or instances). `unhealthy`
+     * counts its targets that are neither healthy nor draining. */
     uint32_t healthy, unhealthy;
 };
 
@@ -43,12 +44,13 @@ struct balancers {
 };
 
 /* Add a balancer, or an instance of an Auto Scaling group. Both functions do nothing if `balancers`
- * is NULL. If the array is full, they record that in `trouble`. */
+ * is NULL. If there are too many balancers or instances, they store an error message in
+ * `balancers->trouble`. */
 void balancers_add(struct balancers *balancers, const char *name, bool is_alternate);
 void balancers_add_instance(struct balancers *balancers, const char *id, uint32_t weight);
 
 /* Writes the request that asks the next load balancer for the health of its targets. Returns false
- * if all have answered, or if `trouble` is set. */
+ * if all have answered, or if an earlier failure (`trouble`) has made the count impossible. */
 bool balancers_ask(const struct balancers *balancers, struct scaler_request *request);
 /* Parses the answer to the request that balancers_ask wrote last. */
 enum error_code balancers_hear(struct balancers *balancers, const char *body, size_t size_bytes,

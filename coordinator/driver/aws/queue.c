@@ -23,10 +23,11 @@ struct request_queue {
     void *context;
 };
 
-/* Sends each waiting request that the AWS rate limit now allows, or whose deadline has passed. Each
- * driver has its own queue, but all queues that use the same rate limiter (`budget`) share one list
- * of waiting requests. So this function also sends other queues' requests. The timer is restarted
- * only if a request of this timer's own queue is still waiting. */
+/* Calls `send` for each waiting request that the AWS rate limit now allows. Also calls it for each
+ * request whose deadline has passed, which then fails instead of going to AWS. Each driver has its
+ * own queue, but all queues that use the same rate limiter (`budget`) share one list of waiting
+ * requests. So this function also sends other queues' requests. The timer is restarted only if a
+ * request of this timer's own queue is still waiting. */
 static void send_allowed(uv_timer_t *timer) {
     struct request_queue *queue = timer->data;
     uint64_t now_ms = clock_boottime_ms(queue->clock);

@@ -40,13 +40,15 @@ struct request_queue *request_queue_create(uv_loop_t *loop, const struct clock *
 /* Queues the request. When its turn comes, the queue calls `send` for it once, from the event loop.
  * A stopped queue calls `send` immediately. */
 void request_queue_add(struct request_queue *queue, struct queued_request *request);
-/* Moves the request's deadline into the past, so that the request leaves the queue without waiting
- * for the rate limit. Later requests of the same operation inherit that deadline. The request
- * doesn't have to be in the queue now. */
+/* Used to cancel a request. Moves its deadline into the past, so that the queue calls `send`
+ * without waiting for the rate limit, and the request then fails instead of going to AWS. Later
+ * requests of the same operation inherit that deadline. The request doesn't have to be in the queue
+ * now. */
 void request_queue_expire(struct request_queue *queue, struct queued_request *request);
 
-/* Learns the node's own AWS account from a reply. `account` owns the object that the reply to
- * `request` described, or is "" if unknown. Does nothing if the request used an IAM role. */
+/* Remembers which AWS account the node's own credentials belong to. `account` is the owner of the
+ * AWS resource that the reply to `request` described, or "" if unknown. Does nothing if the request
+ * was made under an assumed IAM role, which may belong to another account. */
 void request_queue_note_account(struct request_queue *queue, const struct queued_request *request,
                                 const char *account);
 /* Returns the ID of the AWS account that the node's own credentials belong to, or "" if no reply
@@ -56,7 +58,8 @@ const char *request_queue_own_account(const struct request_queue *queue);
  * API, account and region, so that further requests wait. */
 void request_queue_note_throttled(struct request_queue *queue,
                                   const struct queued_request *request);
-/* Records that the request's operation has succeeded, for request_queue_moved_ms. */
+/* Records that the request's operation has succeeded. If the operation had to wait for the rate
+ * limit, its success shows that the queue is advancing, which request_queue_moved_ms reports. */
 void request_queue_note_success(struct request_queue *queue, const struct queued_request *request);
 /* Returns when an operation in the region last succeeded after waiting in the queue, or 0 if none
  * has. See `queue_moved_ms` in driver/capacity.h. */

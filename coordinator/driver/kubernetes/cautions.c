@@ -54,8 +54,8 @@ static const json_t *find_autoscaler_of(const json_t *list, const char *kind, co
     return NULL;
 }
 
-/* Returns the controller among the ownerReferences of `json`, or NULL. Other owners only matter for
- * garbage collection. */
+/* Returns the controller among the ownerReferences of `json`, or NULL. Owners that aren't marked as
+ * the controller are ignored, because they only matter for garbage collection. */
 static const json_t *find_controller(const json_t *json) {
     size_t i;
     const json_t *owner;

@@ -12,9 +12,9 @@ static inline bool service_awaits_adoption(const struct service *service) {
     return service->before.active[0] != '\0';
 }
 
-/* Whether the text is a fence of a group that has this group's name, but was made by another
- * recovery or was bootstrapped anew. That group may still run. Always false unless this group was
- * recovered, because only then are its earlier incarnations known. */
+/* Whether the text is a fence that another group of the same name has written. Such a group comes
+ * from a separate recovery or a new bootstrap, and may still be running. Always false unless this
+ * group was recovered, because only then are its earlier incarnations known. */
 bool fence_is_of_stranger(const struct state *state, const char *text);
 
 /* Whether the open execution must refuse the fence because another group wrote it
@@ -26,22 +26,25 @@ bool execution_refuses_fence(const struct state *state, const struct execution *
 
 #define CLUE_ANY_REGION UINT32_MAX
 
-/* What one target, or the name servers, say about the region that serves a service. */
+/* What one target (a zone, replica set or latch), or the name servers, say about which region
+ * serves a service. */
 struct clue {
     bool is_read;
-    /* The regions that fit what was read, as bits. 0 means that no region fits. CLUE_ANY_REGION
-     * means that nothing was learnt, for example because a replica set has no primary. */
+    /* A bitmask of the regions that could be serving the service, judging by what was read. 0 means
+     * that what was read matches no region. CLUE_ANY_REGION means that nothing was learnt, for
+     * example because a replica set has no primary. */
     uint32_t regions;
     char fence[FENCE_SIZE];  /* "" if there is none */
-    char words[REASON_SIZE]; /* why the target wasn't read, or why no region fits */
+    char words[REASON_SIZE]; /* why the target wasn't read, or why it matches no region */
 };
 
 /* All clues about the region that serves a service. If the service has no target of some kind, that
  * clue's `is_read` is false. */
 struct whereabouts {
     struct clue zones[ZONE_MAX], set, latch;
-    /* The name servers are asked only about the zones in `doubtful_zones`. This clue counts as read
-     * if they have answered for each record in those zones. */
+    /* What the name servers answer. They are asked only about zones whose records don't show where
+     * users go (`doubtful_zones`). `is_read` is true if they have answered for each record in those
+     * zones. */
     struct clue answers;
     bool answers_may_be_old; /* an answer came from a cache, or perhaps from a secondary server */
     /* The zones whose records don't show where users go, as bits: the zone couldn't be read, or the

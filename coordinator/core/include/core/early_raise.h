@@ -25,21 +25,23 @@ uint32_t early_raise_choose(const struct state *state, const struct policy_input
  * early_raise_refusal still allows it. */
 uint32_t early_raise_regions(const struct state *state, uint32_t service);
 
-/* Returns the cold standbys (regions normally scaled to zero) among early_raise_regions that the
- * nodes must probe, so that their checks already pass when the failover is decided. */
+/* Returns a bitmask of the cold standbys (regions normally scaled to zero) that are being scaled up
+ * before a failover is decided, and that the nodes must probe so that their checks already pass at
+ * the decision. */
 uint32_t early_raise_probed_regions(const struct state *state, uint32_t service);
 
-/* Whether the region is one of early_raise_probed_regions. Its failed probes then only show that
- * its copies (pods, tasks or instances) haven't started yet. */
+/* Whether the region is a cold standby that the nodes probe while it is scaled up before a failover
+ * is decided. Its failed probes then only show that its copies (pods, tasks or instances) haven't
+ * started yet. */
 static inline bool early_raise_is_starting(const struct state *state, uint32_t service,
                                            uint32_t region) {
     return region < REGION_MAX && (early_raise_probed_regions(state, service) >> region & 1) != 0;
 }
 
-/* Writes the ID (eid) with which the requests of an early raise are marked. The ID has the
- * service's next epoch, and a step index that no step `scale` or `lower` has. So a delayed step
- * `lower` of an earlier operation finds a newer mark and changes nothing, but the next operation
- * may still scale the region down. */
+/* Writes the ID (eid) with which a standby's capacity is marked when it is scaled up before a
+ * failover is decided. The ID has the service's next epoch, and a step index that no step `scale`
+ * or `lower` (scaling up or down) has. So a delayed step `lower` of an earlier operation finds a
+ * newer mark and changes nothing, but the next operation may still scale the region down. */
 void early_raise_eid(const struct state *state, uint32_t service, char eid[EID_SIZE]);
 
 #endif

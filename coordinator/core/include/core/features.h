@@ -42,8 +42,8 @@ static inline uint32_t feature_first_level(enum feature feature) {
     return (uint32_t)feature;
 }
 
-/* Whether the feature is available at this feature level, which may be that of a group, a peer or a
- * view. */
+/* Whether the feature is available at this feature level, which may be that of the group, of
+ * another node, or the level recorded in a view of a replica set. */
 static inline bool level_has(uint32_t level, enum feature feature) {
     return level >= feature_first_level(feature);
 }

@@ -12,7 +12,7 @@
 struct apply;
 
 /* Returns why a step of this kind must wait, given the standings (recent health) of the move's
- * origin and destination. */
+ * origin and destination, or HOLD_NONE if the step may go ahead. */
 enum move_hold level4_hold_of(const struct state *state, uint32_t service, enum step_kind kind);
 
 /* What Noctua does with an open move whose destination is unable to take over. */
@@ -26,20 +26,24 @@ enum move_way_out {
 enum move_way_out level4_way_out_of(const struct state *state, uint32_t service);
 /* Whether Noctua may end, undo or redirect the open move by itself. */
 bool level4_may_be_given_up(const struct service *service);
-/* Whether an undo or a redirection is due, and `region` could be its destination. */
+/* Whether the open move is due to be undone or redirected, with `region` as a possible new
+ * destination. */
 bool level4_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
-/* Lists the regions for which level4_may_turn_to is true, and returns their number. Regions that
- * are voted alive and have the standing (recent health) "well" come first. */
+/* Lists the regions to which the open move could now be undone or redirected (level4_may_turn_to),
+ * and returns their number. Regions that are voted alive and have the standing (recent health)
+ * "well" come first. */
 uint32_t level4_list_turns(const struct state *state, uint32_t service,
                            uint32_t regions[REGION_MAX]);
-/* Returns the first region from level4_list_turns that passes all gates except perhaps `mode`. If
- * there is none, returns the first region of the list, or NONE_INDEX if the list is empty. */
+/* Chooses the new destination for a move that is to be undone or redirected. Returns the first
+ * region from level4_list_turns that passes all gates except perhaps `mode`. If there is none,
+ * returns the first region of that list, or NONE_INDEX if the list is empty. */
 uint32_t level4_turn_destination(const struct state *state, uint32_t service);
-/* Returns the first gate that forbids turning the move to the region, or GATE_COUNT if none
- * does. */
+/* Returns the first gate that forbids undoing or redirecting the move so that it leads to the
+ * region, or GATE_COUNT if none does. */
 enum gate level4_turn_gate(const struct state *state, uint32_t service, uint32_t region);
-/* Implements policy_choose_turn for a move of level 4. Stores the best region to turn to in
- * *ret_to, or NONE_INDEX, and returns the gate that forbids that turn, or GATE_COUNT. */
+/* Implements policy_choose_turn for a move of level 4. Stores the best destination for an undo or a
+ * redirection in *ret_to, or NONE_INDEX. Returns the gate that forbids going there, or GATE_COUNT
+ * if none does. */
 enum gate level4_choose_turn(const struct state *state, const struct policy_input *input,
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]);
@@ -60,9 +64,10 @@ const char *level4_capacity_objection(const struct state *state, uint32_t servic
 /* Whether the region that the open move is leaving still gets its lease (its right to write). */
 bool level4_keeps_lease(const struct execution *execution);
 
-/* These functions count an automatic move for `max_moves`, and start the `cooldown`. The first is
- * called when a step has started, the second when users were sent to the destination, and the third
- * when the last step has ended. */
+/* These functions apply the limits on automatic moves. level4_note_step is called when a step has
+ * started, and counts the move for `max_moves` once its cut-over has begun. The other two start the
+ * `cooldown`: level4_note_redirect when users were sent to the destination, and level4_note_end
+ * again when the last step has ended. */
 void level4_note_step(struct state *state, uint32_t service);
 void level4_note_redirect(struct state *state, uint32_t service);
 void level4_note_end(struct state *state, uint32_t service);

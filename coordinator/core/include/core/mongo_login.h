@@ -21,7 +21,8 @@ enum mongo_login_fault {
     LOGIN_FAULT_COUNT
 };
 
-/* Whether a member's `trouble` (mongo/result.h) means that the node can't use its login there. */
+/* Whether `trouble`, the word that says why a node couldn't query a replica set's member
+ * (mongo/result.h), means that the node's login to that member doesn't work. */
 bool mongo_trouble_is_login(const char *trouble);
 
 #endif

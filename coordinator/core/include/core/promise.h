@@ -18,21 +18,22 @@
  * part is left out of the sum, so users wait longer than the sum says. */
 #define PROMISE_UNKNOWN UINT64_MAX
 
-/* How long each part of a move takes by itself, ignoring that some parts overlap. */
+/* How long each part of a move (enum promise_part, such as detection or promotion) takes by itself,
+ * ignoring that some parts overlap. */
 struct promise_times {
     uint64_t ms[PART_COUNT]; /* 0 if the move has no such part; may be PROMISE_UNKNOWN */
     /* True if the cut-over waits for the new region's copies (pods, tasks or instances), as it does
-     * while the old region is alive. Otherwise the copies start while the parts from PART_DEBTS to
-     * PART_RUNBOOK go on. */
+     * while the old region is alive. Otherwise the copies start in parallel with the wait for the
+     * lease, the promotion, and the other parts from PART_DEBTS to PART_RUNBOOK. */
     bool copies_first;
     /* True if the new region is already scaled up during the confirm window. */
     bool copies_early;
 };
 
 struct promise {
-    /* What each part adds to the sum, in milliseconds rounded up to whole seconds, or
-     * PROMISE_UNKNOWN. PART_COPIES adds only the time by which scaling up takes longer than the
-     * parts that run in parallel with it. */
+    /* What each part of the move adds to the time until users are served, in milliseconds rounded
+     * up to whole seconds, or PROMISE_UNKNOWN. PART_COPIES adds only the time by which scaling up
+     * takes longer than the parts that run in parallel with it. */
     uint64_t ms[PART_COUNT];
     uint64_t sum_ms; /* the sum of the parts whose duration is known */
 };

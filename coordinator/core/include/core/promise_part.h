@@ -3,7 +3,8 @@
 #ifndef CORE_PROMISE_PART_H
 #define CORE_PROMISE_PART_H
 
-/* The parts, in the order in which users wait for them. */
+/* The parts of the time until users are served by the new region, in the order in which they
+ * happen. */
 enum promise_part {
     PART_DETECTION, /* probes fail, a leader is elected, and the decision is committed */
     PART_CONFIRM,   /* the confirm window */
@@ -17,11 +18,15 @@ enum promise_part {
     PART_SERVER,    /* an own zone's primary name server died with the region, and must return */
     PART_DNS,       /* the changed records reach all name servers */
     PART_TTL,       /* resolvers forget the old answer */
-    PART_BALANCERS, /* without DNS records, load balancers notice the switch on the HTTP port */
+    /* For a service without DNS records, load balancers learn of the switch by polling the nodes'
+     * HTTP port. */
+    PART_BALANCERS,
     PART_COUNT
 };
 
-/* In steps.def, marks a kind of step that belongs to no part. */
+/* In steps.def, marks a kind of step whose duration isn't added to any part of the time until users
+ * are served. Users don't wait for such a step, or its time is already counted with another step or
+ * with its DNS zone. */
 #define PART_NONE PART_COUNT
 
 #endif

@@ -36,8 +36,8 @@ enum url_family { URL_IPV4, URL_IPV6, URL_FAMILY_COUNT };
 struct url_finding {
     enum url_outcome outcome;
     uint16_t status; /* the status code of the last HTTP answer, or 0 if there was none */
-    /* If the URL's DNS record lists addresses, the position of the address that this finding is
-     * about. */
+    /* If the URL's DNS record lists addresses, the index in that list of the address that this
+     * finding is about. */
     uint16_t address;
 };
 
@@ -61,9 +61,9 @@ const char *url_destination(const struct spec_service *service, uint32_t region,
                             enum url_family family);
 
 /* Returns the address family whose finding best shows what users experience. That is usually IPv4.
- * It is IPv6 if IPv4 wasn't tried or has no address, or if only a server that was reached over IPv6
- * fails. A failure to connect over IPv6 doesn't count, because browsers then use IPv4, and because
- * many nodes have no IPv6. */
+ * It is IPv6 if IPv4 wasn't tried or has no address, or if the request over IPv4 didn't fail but
+ * the request over IPv6 failed after connecting. A failure to connect over IPv6 doesn't count,
+ * because browsers then use IPv4, and because many nodes have no IPv6. */
 enum url_family url_deciding_family(const struct url_finding findings[URL_FAMILY_COUNT]);
 
 /* Describes the finding in words that follow the URL's host, such as "answers 404". Returns

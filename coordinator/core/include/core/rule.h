@@ -16,16 +16,18 @@
 
 /* What the rule knows about one region that may serve the service. */
 struct region_facts {
-    /* The reason for the first gate that rules the region out as a destination, or REASON_NONE. */
+    /* The first gate (condition for a move) that rules the region out as a destination, expressed
+     * as a reason. REASON_NONE if the region passes them all. */
     enum reason gate;
-    /* The region's recent health by the votes alone, without the exceptions for a cold standby (a
-     * region scaled to zero). For a cold standby, the value is current only while the nodes probe
-     * that region. */
+    /* The region's recent health, judged only by the regions' votes, even if it is a cold standby
+     * (a region scaled to zero). A cold standby's value is current only while the nodes probe
+     * it. */
     enum standing standing;
     bool is_voted_alive;
     bool is_silent; /* the region has nodes, and none of them reports */
     bool is_cold;
-    bool shares_risk; /* it is in the same `risk_group` as the users' region */
+    /* The region has the same `risk_group` as the region to which users are sent now. */
+    bool shares_risk;
     /* Whether DNS or the latch can send users to this region now. */
     bool can_get_users;
     bool has_copies;       /* all pods, tasks or instances are ready, or there is no `capacity` */
@@ -34,12 +36,17 @@ struct region_facts {
     uint32_t errors_percent;
 };
 
-/* Who has started the open move. That decides which other destinations the rule may choose. */
+/* The kind of the open move, which determines how far the rule may change its destination. */
 enum mover {
-    MOVER_NONE,   /* there is no move to judge */
-    MOVER_NOCTUA, /* a failure was confirmed, so any region may be the destination */
-    MOVER_ORDER,  /* a person or a schedule has ordered a switchover to one region */
-    MOVER_PERSON  /* Noctua never replaces the move, for example a person's failover */
+    MOVER_NONE, /* there is no move to judge */
+    /* A failover that Noctua has decided after a confirmed failure, or a move that has replaced
+     * such a failover. The rule may end it, undo it, or redirect it to any other region. */
+    MOVER_NOCTUA,
+    /* A switchover that a person or a schedule has ordered, or the undo of such a switchover. The
+     * rule may end or undo the switchover, but may not redirect it to a third region. */
+    MOVER_ORDER,
+    /* A move whose destination the rule never changes, such as a person's failover. */
+    MOVER_PERSON
 };
 
 /* What the rule knows about the move that it judges. All zero if there is no such move. */
@@ -47,15 +54,17 @@ struct move_facts {
     enum mover mover;
     uint64_t epoch;
     uint32_t to;
-    /* With MOVER_ORDER, the only region that the rule may choose besides the users' region. It is
-     * the switchover's destination, or the active region while the switchover is being undone. */
+    /* For an ordered switchover (MOVER_ORDER), the only region to which the rule may move the
+     * service, apart from leaving it where the users are. This is the switchover's destination, or
+     * the active region while the switchover is being undone. */
     uint32_t ordered;
     uint32_t skipped_gates;
     /* The move has lapsed (it was dropped before it sent anything), but it had replaced an earlier
      * move. Parts of the service are still where that earlier move left them. */
     bool has_lapsed;
     bool has_switched;
-    bool is_arriving; /* a zone has accepted a change that isn't in force everywhere yet */
+    /* A zone has accepted a DNS change that some of its name servers may not show yet. */
+    bool is_arriving;
     /* If a DNS change was sent but got no reply, this is how long the name servers may need to show
      * the change. Otherwise it is 0. */
     uint64_t may_arrive_ms;
@@ -67,16 +76,19 @@ struct move_facts {
     bool has_cut_over; /* a step of the cut-over has started */
     bool has_promoted; /* a database may be writable outside the users' region */
     /* The move's steps have found all copies (pods, tasks or instances) ready, or a person has
-     * released those steps. */
+     * released (given up) the wait for the copies. */
     bool has_all_copies;
-    bool has_waited;        /* the step `capacity` has ended, or there is none */
+    /* The wait for copies (step `capacity`) has ended, or the move has no such step. */
+    bool has_waited;
     bool gets_too_few;      /* the step `capacity` has ended with fewer than `enough` copies */
     bool awaits_runbook;    /* the step `before_switch` hasn't ended */
     bool is_runbook_active; /* `before_switch` is running, and isn't waiting for a person */
     bool asks;              /* `before_switch` has failed, and waits for a person's answer */
     bool has_failed;        /* a step of the cut-over has failed, or is stuck */
     bool is_paused;
-    bool needs_permission; /* the mode or an override keeps Noctua from redirecting the move */
+    /* Noctua may not redirect the move by itself, because the service's mode isn't `auto`,
+     * automation is halted, or an override such as a veto applies. */
+    bool needs_permission;
 };
 
 /* All the facts from which the rule makes a ruling about one service. */
@@ -86,8 +98,10 @@ struct situation {
     /* How long the checks need to show that a region has died, plus the time that users need to
      * follow the latch if the move has written it. */
     uint64_t notice_ms;
-    bool has_parts; /* a cut-over takes a lease or a writable database from the users' region */
-    bool promotes;  /* the service has a database to promote, in MongoDB or by `before_switch` */
+    /* The service has a lease or a writable database, which a cut-over takes away from the region
+     * that serves the users. */
+    bool has_parts;
+    bool promotes; /* the service has a database to promote, in MongoDB or by `before_switch` */
 
     /* The users' region, to which Noctua last sent the users. The fields up to `runs_after_move`
      * are about this region. */
@@ -102,9 +116,13 @@ struct situation {
     /* A move may have promoted a MongoDB member elsewhere, and the region to which users are sent
      * has no member that is fit to become primary again. */
     bool cannot_return;
-    bool has_lost_checks; /* `switch` has ended the region's checks with `standby: skip` */
+    /* The move has switched away from the users' region, so the nodes no longer run that region's
+     * checks that have `standby: skip`. */
+    bool has_lost_checks;
     bool runs_after_move; /* a runbook with the key `after` is running */
-    /* The leader lacks a current reading of the replica set, or of the zones' APIs. */
+    /* `is_set_unread`: the leader has no current view of the replica set. `is_dns_unread`: a zone's
+     * API hasn't answered the leader lately, and the latch can't send users to the move's
+     * destination either. */
     bool is_set_unread, is_dns_unread;
     /* `was_fruitless`: two cut-overs have ended within the last hour without moving the users.
      * `is_bounded`: for that reason, state_apply would refuse to begin another cut-over now. */
@@ -112,7 +130,7 @@ struct situation {
 
     /* The regions that may serve, in the spec's order. */
     uint32_t order[REGION_MAX], order_count;
-    uint32_t approved; /* the region that a person has approved, or NONE_INDEX */
+    uint32_t approved; /* the destination that a person has approved, or NONE_INDEX */
     /* The destination of a move that has just ended because a step of its cut-over failed, or
      * NONE_INDEX. */
     uint32_t stopped_at;
@@ -132,8 +150,9 @@ bool rule_needs_dns(const struct state *state, uint32_t service);
 void situation_read(const struct state *state, const struct policy_input *input, uint32_t service,
                     struct situation *ret);
 
-/* Makes a new ruling: judges the open move, updates the notes of the last ruling, and chooses a
- * destination if a confirm window is open. `ret` must not be situation->last. */
+/* Makes a new ruling, which says where the service should be and how far its open move may go. Also
+ * updates the deadlines and other notes of the last ruling, and chooses a failover's destination if
+ * a confirm window is open. `ret` must not be situation->last. */
 void rule_judge(const struct situation *situation, struct ruling *ret);
 /* Returns the destination that a failover would get if it were decided now, or NONE_INDEX. Fills
  * `lacks` with the reason why each region is ruled out, or REASON_NONE. Assumes that the users'

@@ -41,15 +41,17 @@ _Static_assert(REASON_COUNT <= 32, "reasons are bits of a uint32_t");
 /* What the rule remembers about one region. Times are wall times by the clocks of a majority of the
  * nodes, and are 0 if unused. */
 struct region_notes {
-    /* While a confirm window is open: why the failover at its end couldn't go to this region (enum
-     * reason). */
+    /* While a confirm window is open: the reason (enum reason) that rules this region out as the
+     * destination of the coming failover, or REASON_NONE. */
     uint32_t lack;
     /* The time by which the copies (pods, tasks or instances) that a move has asked for in the
      * region must be ready. While this time is set, the nodes probe the region even if it is a cold
      * standby. */
     uint64_t due_ms;
-    bool has_answered;  /* the region has been voted alive since a move asked for those copies */
-    bool was_dead;      /* the region or its platform was dead, and may have missed that request */
+    bool has_answered; /* the region has been voted alive since a move asked it to scale up */
+    /* The region or its platform (such as Kubernetes) was dead during a move to the region, and so
+     * may have missed the move's request to scale up. */
+    bool was_dead;
     uint64_t failed_ms; /* when a cut-over to the region was given up because a step had failed */
     /* Until this time, an outage of the region is blamed on Noctua's own steps, and doesn't count
      * against the region. */
@@ -65,31 +67,37 @@ struct ruling {
      * fields up to `waived` are then 0 too. */
     uint64_t epoch;
     uint32_t users; /* the region to which Noctua last sent the users */
-    bool is_lost;   /* the users' region is dead, or its primary can't return */
-    uint32_t to;    /* where the service should be */
+    /* The region to which users are sent is dead, or the MongoDB primary has left that region and
+     * no member there can be promoted again. */
+    bool is_lost;
+    uint32_t to; /* where the service should be */
     enum allowance allowance;
-    /* Why the move may not go further, or why `to` isn't its destination (enum reason). A later
-     * version may give a value that this version doesn't know. */
+    /* An enum reason. If the rule agrees with the move's destination, this says what the move's
+     * remaining steps wait for. Otherwise it says why the rule wants the service in another region.
+     * A later version may give a value that this version doesn't know. */
     uint32_t reason;
-    /* These are set if `to` isn't the move's destination. `differs_ms` is the time since which the
-     * two have differed, and `turn_ms` is the time at which the move is to be replaced. `turn_ms`
-     * is RULING_UNDATED while an undo must wait because the nodes of the users' region are
+    /* These are set if the rule wants the service in another region (`to`) than the open move's
+     * destination. `differs_ms` is the time since which that has been so, and `turn_ms` is the time
+     * at which the move is to be ended, undone or redirected. `turn_ms` is RULING_UNDATED (no time
+     * yet) while an undo must wait because the nodes of the region to which it would return are
      * silent. */
     uint64_t differs_ms, turn_ms;
     bool is_turn_due;
     /* Reasons that the person who ordered this switchover has accepted, as a mask of REASON_BIT
      * values. They don't hold the move up. */
     uint32_t waived;
-    /* Nonzero if the users have arrived in a region that hasn't answered since. The region counts
-     * as having answered once it is voted alive after this time. */
+    /* Nonzero if a move has sent the users to a region that hasn't been seen up since they arrived.
+     * The field is cleared once the region is voted alive at or after this time. Earlier votes
+     * don't count, because they may rest on probes from before the arrival. */
     uint64_t trial_ms;
-    /* If the users' region was already failing many probes, it may look dead only by chance. If it
-     * stays lost (see `is_lost`) until this time, its death counts as certain. The time is 0 if
-     * there is no such doubt. */
+    /* A region that already fails many probes may be voted down by chance while it still serves
+     * users. If the users are in such a region, this is the time at which its death counts as
+     * certain, provided that it doesn't recover first. The time is 0 if there is no such doubt. */
     uint64_t certain_ms;
-    /* After two cut-overs that moved no users, `retry_ms` is the time at which another cut-over may
-     * begin if the users' region stays lost; otherwise it is 0. `has_come_back` says that the
-     * region has once recovered after such a time, which lengthens the next wait. */
+    /* After two cut-overs that moved no users, the next one must wait. `retry_ms` is the time at
+     * which it may begin, provided that the region to which users are sent remains unable to serve
+     * (`is_lost`); it is 0 if there is no such wait. `has_come_back` says that this region has once
+     * recovered after such a wait had run out, which makes later waits longer. */
     uint64_t retry_ms;
     bool has_come_back;
     /* `suspect_index` is the log index that opened the current confirm window, or 0. `chosen` has

@@ -18,8 +18,9 @@
  * the ID of an interrupted test from the fence, even in a zone that can't be listed. */
 struct selftest_plan {
     char id[SELFTEST_ID_LENGTH + 1];
-    char domain[DNS_NAME_SIZE]; /* the parent domain of the fence's name */
-    /* The zone to test, with the name of the test's fence in place of the service's. */
+    char domain[DNS_NAME_SIZE]; /* the domain directly above the name of the test's fence record */
+    /* The zone to test, as in the spec, except that it names the test's own fence record instead of
+     * the service's fence record. */
     struct spec_zone zone;
 };
 
@@ -69,7 +70,9 @@ enum selftest_finding {
 struct selftest_result {
     enum selftest_finding finding;
     bool is_timed;
-    uint64_t took_ms;         /* a request's round trip, or the time since the change's reply */
+    /* If `is_timed`, how long the check's request took. For a check that waits for a DNS change to
+     * spread, this is instead the time since the provider's reply to that change. */
+    uint64_t took_ms;
     char detail[REASON_SIZE]; /* a failure's message, which may quote the provider; or "" */
 };
 

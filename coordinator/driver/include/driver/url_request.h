@@ -18,8 +18,8 @@
 struct url_client {
     uv_loop_t *loop;
     const struct clock *clock;
-    /* `inspect.name_server` of the configuration. If its value is "IP:port", names are looked up at
-     * that server, and otherwise with the machine's resolvers. */
+    /* The key `inspect.name_server` of the node's configuration. If its value is "IP:port", names
+     * are looked up at that server, and otherwise with the machine's resolvers. */
     const char *name_server;
     const char *secrets;      /* the node's directory of secrets */
     struct http_client *http; /* NULL until the first request */
@@ -29,9 +29,11 @@ struct url_client {
 void url_client_close(struct url_client *client);
 
 enum url_effort {
-    URL_ANY_ADDRESS,   /* like a browser, go on to the next address if there is no connection */
-    URL_EVERY_ADDRESS, /* each listed address must work; of a name's addresses, any one will do */
-    URL_CONNECT_ONLY,  /* like URL_EVERY_ADDRESS, but stop after the TLS handshake */
+    URL_ANY_ADDRESS, /* like a browser, go on to the next address if there is no connection */
+    /* If the destination is a list of addresses, each of them must work. If it is a DNS name, one
+     * working address is enough. */
+    URL_EVERY_ADDRESS,
+    URL_CONNECT_ONLY, /* like URL_EVERY_ADDRESS, but stop after the TLS handshake */
 };
 
 /* Receives the request's results for IPv4 and for IPv6, which are valid only during the call. */

@@ -19,12 +19,12 @@
 
 /* --- the record sets that a read has seen (zone/listing.c) --- */
 
-#define ZONE_LISTING_MAX 2048     /* record sets; further ones are dropped */
-#define ZONE_SET_VALUES_SIZE 1024 /* values of a set that don't fit are dropped */
+#define ZONE_LISTING_MAX 2048     /* the most record sets in a listing; more are dropped */
+#define ZONE_SET_VALUES_SIZE 1024 /* bytes for a record set's values; the rest is dropped */
 
 struct zone_set {
     const char *name, *type;
-    const char *identifier; /* "" for a simple record */
+    const char *identifier; /* Route 53's SetIdentifier; "" for a simple record */
     /* One value on each line. For an alias, this is the name of its target. */
     const char *values;
     bool is_alias;
@@ -41,7 +41,7 @@ struct zone_set {
 struct zone_listing {
     struct zone_set *sets;
     uint32_t count;
-    bool is_whole;   /* the zone has no other record sets */
+    bool is_whole;   /* the listing holds every record set of the zone */
     bool is_private; /* the zone is known to answer only in certain networks */
 };
 
@@ -99,7 +99,8 @@ void zone_survey(const struct zone_view *view, struct zone_apex *apex,
 
 struct zone_lookups;
 
-/* `questions` has the answers, and is valid only during the call. */
+/* Called when the look-ups have ended. `questions` now holds their results, and is valid only
+ * during the call. */
 typedef void (*zone_looked_up_cb)(void *context, const struct zone_questions *questions);
 
 /* Looks up the names in `questions` with the node's resolver. `questions` is copied, and `driver`
