@@ -14,10 +14,11 @@ PYTEST = env NOCTUA_BUILD="$$PWD/build/debug" PYTHONDONTWRITEBYTECODE=1 /usr/bin
 REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernetes-console
 
 .DEFAULT_GOAL := all
+.NOTPARALLEL: # the targets share their build directories
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-long test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
+.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-long test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-sweep test-release test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default); outside Debian, RAFT_SOURCE=FOLDER names libraft's source
 	@deploy/bootstrap/configure release
@@ -111,6 +112,19 @@ test-moto: ## all tests of ECS, Auto Scaling, CloudWatch and the recovery plan's
 	@deploy/bootstrap/configure debug
 	@$(NINJA) -C build/debug $(REAL_TARGETS)
 	@deploy/bootstrap/servers moto tofu -- $(PYTEST) tests/moto
+
+test-sweep: ## the tests of crashes, damage, stalls and recovery at full length, on ext4 and on XFS; needs root
+	@[ "$$(id -u)" = 0 ] || { echo "These tests mount disks: run them as root" >&2; exit 1; }
+	@deploy/bootstrap/install test-all
+	@deploy/bootstrap/configure debug
+	@$(NINJA) -C build/debug integration
+	@NOCTUA_SWEEP=ext4 NOCTUA_STALLS=all $(PYTEST) -n 2 tests/integration/disks/test_crashes.py \
+	    tests/integration/disks/test_damage.py tests/integration/disks/test_disk_stall.py \
+	    tests/integration/group/test_adopt_all.py tests/integration/group/test_recover.py
+	@NOCTUA_SWEEP=xfs $(PYTEST) -n 2 tests/integration/disks/test_crashes.py tests/integration/group/test_recover.py
+
+test-release: test-sweep test-long mutants test-mongo test-k8s test-moto test-kubelet test-arm64 ## every test that CI leaves out, as root; some hours
+	@tests/run real-long
 
 test-fast: ## format and unit tests only
 	@tests/run format unit

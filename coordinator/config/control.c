@@ -170,11 +170,12 @@ static void compare_nodes(struct search *search, const struct node_config *confi
     }
 }
 
-/* Returns a bitmask of the regions in which a control host (a host that a node probes to test its
- * own network) is located. `search` says which regions have a known address on that host. If
- * exactly one region has, the host is in that region. If several have, as when all regions run on
- * one machine, a region counts only if it is the only one whose address also has the control host's
- * port. In addition, a region whose name appears in the host name always counts. */
+/* Works out where a control host (a host that a node probes to test its own network) is located,
+ * and returns a bitmask of regions. The caller has compared the host with the addresses of each
+ * region's checks, DNS records, nodes and MongoDB members, and put the matches in `search`. If the
+ * host matches in exactly one region, that region is chosen. If it matches in several, as when all
+ * regions run on one machine, the port must match too; unless that leaves exactly one region, none
+ * is chosen. Any region whose name appears in the host name is then added. */
 static uint32_t conclude(const struct search *search, const struct spec *spec) {
     uint32_t regions = __builtin_popcount(search->by_host) == 1   ? search->by_host
                        : __builtin_popcount(search->by_port) == 1 ? search->by_port

@@ -166,7 +166,9 @@ void replica_store_term(struct replica *replica, raft_term term) {
     struct small_batch *batch = next_safeguard(replica);
     batch->stores_term = true;
     batch->term = term;
-    batch->stores_vote = false; /* an unwritten vote belongs to an older term */
+    /* Discard any vote that is still queued in this batch. It was cast in an earlier term, and must
+     * not be stored as a vote in the new one. */
+    batch->stores_vote = false;
     batch->vote = 0;
 }
 

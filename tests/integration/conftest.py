@@ -49,9 +49,9 @@ SHORT = {
 
 
 # One worker runs all tests of a file: those that take longest come first, or the others end and wait.
-LONGEST = ["test_records.py", "test_mongo_move.py", "test_time.py", "test_targets.py", "test_any_node.py",
-           "test_lease.py", "test_pages.py", "test_people.py", "test_move.py", "test_lifecycle.py",
-           "test_ready.py", "test_runbooks.py", "test_quotas.py", "test_nights.py"]
+LONGEST = ["test_records.py", "test_mongo_move.py", "test_mongo_boundaries.py", "test_time.py", "test_targets.py",
+           "test_any_node.py", "test_lease.py", "test_pages.py", "test_people.py", "test_move.py",
+           "test_lifecycle.py", "test_ready.py", "test_runbooks.py", "test_quotas.py", "test_nights.py"]
 
 
 def of_replica_sets(item):
@@ -106,6 +106,14 @@ def pytest_collection_modifyitems(config, items):
     if os.geteuid() != 0:
         chosen = [in_user_namespace(item) if "own_network" in item.fixturenames else item for item in chosen]
     items[:] = sorted(chosen, key=lambda i: i.path.name not in LONGEST)
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(item):
+    """A test that is skipped for lack of a real server must be marked `real`, or no stage would ever run it."""
+    report = (yield).get_result()
+    if report.skipped and "deploy/bootstrap/servers" in str(report.longrepr) and not item.get_closest_marker("real"):
+        report.outcome, report.longrepr = "failed", "this test needs a real server: mark it `real`"
 
 
 # For a test that acts while a confirm window runs: long enough to be in time on a busy machine, and shorter

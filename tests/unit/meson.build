@@ -1,3 +1,15 @@
+# Each of these tests takes over 15 s. `make test` leaves them to the stage "sanitizers", which runs
+# the suites "unit" and "lengthy".
+lengthy_tests = [
+  'core_random',
+  'net_hostile',
+  'net_peers',
+  'replica-audit',
+  'replica-disk',
+  'replica-rollback',
+  'replica-snapshot',
+]
+
 foreach module : [
   'runner',
   'base',

@@ -235,10 +235,11 @@ static uint64_t find_trial_ms(const struct judging *j) {
     return is->now_ms >= until_ms && is->regions[is->users].is_voted_alive ? 0 : until_ms;
 }
 
-/* After two cut-overs that moved no users, another may begin only if the users' region stays dead
- * for four times `confirm`. This function sets `retry_ms` to the end of that wait. The region had
- * already been down for `confirm` when it began to count as dead, so three times `confirm` remain.
- * That remainder is doubled if the region has once recovered after such a wait had run out. */
+/* Sets `retry_ms`, the earliest time for another cut-over, if two cut-overs in the last hour have
+ * ended without moving the users. The wait begins when the users' region counts as dead, and is
+ * cancelled if the region recovers. It lasts three times `confirm`, so the region is down for four
+ * times `confirm` in all. If the region stayed dead through an earlier wait and then recovered
+ * after all (`has_come_back`), the wait lasts six times `confirm` instead. */
 static void note_backoff(const struct judging *j) {
     const struct situation *is = j->is;
     const struct ruling *last = is->last;

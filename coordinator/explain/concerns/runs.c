@@ -12,6 +12,7 @@
 #include "core/clocks.h"
 #include "core/run_nodes.h"
 #include "core/schedule.h"
+#include "explain/past.h"
 #include "explain/backups.h"
 #include "explain/concern.h"
 #include "explain/words.h"
@@ -37,17 +38,25 @@ static const char *number_text(uint64_t number, char text[NUMBER_SIZE]) {
     return text;
 }
 
-/* Returns the words for what the failure of `before_switch` has done to the run's move. Until a
- * failover has switched or ended, the words leave open whether the rule will let it continue. */
+/* Returns the words for what the failure of `before_switch` has done to the run's move. A failover
+ * or an undo may continue without the runbook. Until that is decided, or if the state no longer
+ * shows it, the words say only that the runbook has failed. */
 static const char *failure_words(const struct state *state, const struct run *run) {
-    if (!run->of_failover || ending_of_epoch(state, run->service, run->epoch).kind != ENDING_NONE) {
-        return "stopped at";
-    }
     uint32_t service = state_find_service(state, run->service);
-    const struct execution *move =
+    const struct execution *latest =
         service == NONE_INDEX ? NULL : &state->services[service].execution;
-    bool is_undecided = move != NULL && move->epoch == run->epoch && !move_has_switched(move);
-    return is_undecided ? "had a failure in" : "went on without";
+    const struct move *move = past_find_move(state, run->service, run->epoch);
+    enum execution_result result = move == NULL ? RESULT_NONE : move->result;
+    bool is_latest = latest != NULL && latest->epoch == run->epoch;
+    bool may_go_on = run->of_failover || run->never_asks;
+    if (may_go_on && (is_latest ? move_has_switched(latest)
+                                : result == RESULT_DONE || result == RESULT_RELEASED)) {
+        return "went on without";
+    }
+    bool was_given_up =
+        move != NULL && (move->ending == ENDING_ENDED || move->cause == REASON_FAILED);
+    bool has_ended = is_latest ? !execution_is_open(latest) : was_given_up;
+    return !may_go_on || has_ended ? "stopped at" : "had a failure in";
 }
 
 /* Appends the runbook's name and the run's current step to the concern's text, for example

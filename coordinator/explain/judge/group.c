@@ -1,5 +1,6 @@
-/* Says which nodes and reports this node sees, and whether the group has a quorum. See
- * explain/group.h. */
+/* Answers questions about the group from this node's point of view: which nodes it hears from,
+ * whether the group has a quorum, and what each node said in its latest report (the status message
+ * that a node sends to the leader every second). See explain/group.h. */
 #include "explain/group.h"
 
 #include <assert.h>

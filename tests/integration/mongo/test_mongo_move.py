@@ -168,7 +168,8 @@ def test_region_hangs(moving, replica_set, writer, world):
 def test_configs_that_differ_in_their_term_hold_nothing_up(bare_group, tmp_path, world):
     """A new primary writes its term into the config. While members hang, a real 4.4 asks each of them
     for 30 s before it takes that one; what it has says the same, and majority writes go on."""
-    with mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set:
+    # If the witness's member won the election, its newer config would make it refuse every other candidate.
+    with mongod.running(tmp_path / "set", "world-4.4", FIVE, priorities=[2, 1, 1, 1, 0]) as replica_set:
         bare_group.apply_spec(extra=section(replica_set))
         noctua.wait_until(lambda: knows_all(bare_group), 40, "the set is known")
         bare_group.adopt()
@@ -520,7 +521,7 @@ def test_primary_is_followed(bare_group, tmp_path, version):
 @pytest.mark.slow
 def test_without_a_write_check(bare_group, replica_set):
     """The set's own commit point tells whether a majority follows."""
-    text = section(replica_set).replace("      write_check: nocturnal.noctua\n", "")
+    text = section(replica_set, OUTLASTS_ELECTIONS).replace("      write_check: nocturnal.noctua\n", "")
     bare_group.apply_spec(extra=text)
     noctua.wait_until(lambda: knows_all(bare_group), 40, "the set is known")
     bare_group.adopt()

@@ -77,7 +77,7 @@ foreach name : [
       include_directories: include_directories('../../../coordinator/core'),
       dependencies: [core_dep, cmocka_dep],
     ),
-    suite: 'unit',
+    suite: ('core_' + name) in lengthy_tests ? 'lengthy' : 'unit',
     protocol: 'exitcode',
     timeout: 120,
   )

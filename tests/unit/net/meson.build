@@ -18,7 +18,7 @@ foreach name : ['frame', 'hello', 'log_limit', 'pem', 'pki', 'stream', 'peers', 
       # The pure parts are tested from inside.
       include_directories: include_directories('../../../coordinator/net'),
     ),
-    suite: 'unit',
+    suite: ('net_' + name) in lengthy_tests ? 'lengthy' : 'unit',
     timeout: 120,
   )
 endforeach

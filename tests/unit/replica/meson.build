@@ -36,7 +36,7 @@ foreach name : [
       link_with: replica_scene,
       dependencies: replica_test_deps,
     ),
-    suite: 'unit',
+    suite: ('replica-' + name) in lengthy_tests ? 'lengthy' : 'unit',
     timeout: 120,
   )
 endforeach
