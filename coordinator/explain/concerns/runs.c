@@ -53,9 +53,9 @@ static const char *failure_words(const struct state *state, const struct run *ru
                                 : result == RESULT_DONE || result == RESULT_RELEASED)) {
         return "went on without";
     }
-    bool was_given_up =
-        move != NULL && (move->ending == ENDING_ENDED || move->cause == REASON_FAILED);
-    bool has_ended = is_latest ? !execution_is_open(latest) : was_given_up;
+    /* A past move that was undone or redirected may have switched before that. */
+    bool has_ended =
+        is_latest ? !execution_is_open(latest) : move != NULL && move->ending == ENDING_ENDED;
     return !may_go_on || has_ended ? "stopped at" : "had a failure in";
 }
 
@@ -67,7 +67,11 @@ static const struct run_step *say_run_step(const struct state *state, const stru
     uint32_t index = run->step < run->step_count ? run->step : run->step_count - 1;
     const struct node *node = run_step_node(state, &run->steps[index]);
     if (run_is_before_switch(run)) {
-        concern_say(concern->text, "the %s to %s %s ", run->of_failover ? "failover" : "switchover",
+        bool is_undo = run->of_undo || (run->never_asks && !run->of_failover);
+        concern_say(concern->text, "the %s to %s %s ",
+                    is_undo            ? "undo"
+                    : run->of_failover ? "failover"
+                                       : "switchover",
                     run->to, run_is_open(run) ? "waits for" : failure_words(state, run));
     }
     concern_say(concern->text, "%s, step %" PRIu32 " (%s%s%s): ", run->runbook, index + 1,

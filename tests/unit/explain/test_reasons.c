@@ -280,6 +280,13 @@ TEST(test_a_failed_runbook_says_whether_its_failover_goes_on, TOLD) {
     play_program(played, play_begin_run(played), RUN_STEP_FAILED);
     expect_failed_run("to us-west-2 had a failure in prepare");
     assert_true(play_lead(played, 5));
+    expect_failed_run(
+        "to us-west-2 had a failure in prepare"); /* an undone move may have switched */
+
+    played = play_open(WITH_RUNBOOK);
+    play_failover(played);
+    play_program(played, play_begin_run(played), RUN_STEP_FAILED);
+    assert_int_equal(group_choice(played, COMMAND_CANCEL, ""), CORE_OK);
     expect_failed_run("to us-west-2 stopped at prepare");
 }
 
