@@ -19,7 +19,7 @@ static bool are_nearly_all(uint32_t some, uint32_t all) {
     return all > 0 && some * 10 >= all * 8;
 }
 
-void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZE]) {
+bool latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZE]) {
     const struct latch_check *move = &checks->move;
     const struct latch_check *proof = &checks->proof;
     const struct latch_check *changed = move->wrong[0] != '\0' ? move : proof;
@@ -36,9 +36,11 @@ void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZ
                        "%" PRIu32 " of %" PRIu32 " checkers can read the object: look at the "
                        "bucket's policy",
                        proof->successes, proof->reports);
+        return true;
     } else {
         words[0] = '\0';
     }
+    return false;
 }
 
 /* Returns true, and writes what is missing to `words`, if the latch lacks something that the AWS

@@ -32,6 +32,8 @@ struct latch_reading {
     uint64_t checks_ms;
     /* What is wrong with the latch's Route 53 health checks; "" if nothing is. */
     char checks_problem[REASON_SIZE];
+    bool do_checkers_fail;  /* that problem is that Route 53's checkers can't read the object */
+    bool has_bucket_failed; /* while they failed, this node couldn't write the object either */
     /* The ID of the latch's Route 53 health check named `move`; "" if that check doesn't exist.
      * When the check finds the keyword in the S3 object, Route 53 sends the users to the
      * standby. */
@@ -74,6 +76,34 @@ static struct latch_reading *reading_slot_for(struct latch_watch *watch, const c
     return &watch->found[free_slot].reading;
 }
 
+/* Returns what this poller has found out about the service's latch, or NULL if it has no findings
+ * yet. For some latches, another poller (reach_watch.h) tests the right to write, and the result
+ * lacks that test. find_write_error covers both pollers. */
+static const struct latch_reading *find_reading(const struct latch_watch *watch,
+                                                const char *service) {
+    for (uint32_t i = 0; i < SERVICE_MAX; i++) {
+        if (text_equal(watch->found[i].service, service)) {
+            return &watch->found[i].reading;
+        }
+    }
+    return NULL;
+}
+
+/* Returns why this node can't write the service's latch, or "" if it can or hasn't tried yet. Sets
+ * *ret_tested_ms to the CLOCK_BOOTTIME of the last test, or to 0 if there was none. */
+static const char *find_write_error(const struct latch_watch *watch, uint32_t service,
+                                    uint64_t *ret_tested_ms) {
+    const struct reach_record *tested = reach_watch_find_latch_test(watch->reach, service);
+    if (tested != NULL) {
+        *ret_tested_ms = tested->began_ms;
+        return tested->failures > 0 ? tested->cause : "";
+    }
+    const struct latch_reading *own =
+        find_reading(watch, poller_state(&watch->poller)->services[service].name);
+    *ret_tested_ms = own == NULL ? 0 : own->write_ms;
+    return own == NULL ? "" : own->write_error;
+}
+
 static void end_turn(struct latch_watch *watch) {
     (void)poller_end_request(&watch->poller);
     watch->service++;
@@ -83,6 +113,22 @@ static void end_turn(struct latch_watch *watch) {
     poller_continue_in(&watch->poller, GAP_MS * slowdown);
 }
 
+/* Route 53's checkers also fail while the latch's bucket is down. If the bucket works again and
+ * Route 53's API is down by then, that finding can't be renewed. Forget it, or it would keep Noctua
+ * from using the latch in the very outage for which the latch exists. */
+static void forget_outage_of_bucket(const struct latch_watch *watch,
+                                    struct latch_reading *reading) {
+    uint32_t service = state_find_service(poller_state(&watch->poller), watch->service_name);
+    uint64_t tested_ms;
+    bool fails = service != NONE_INDEX && find_write_error(watch, service, &tested_ms)[0] != '\0';
+    reading->has_bucket_failed = reading->do_checkers_fail && (reading->has_bucket_failed || fails);
+    if (reading->has_bucket_failed && !fails && reading->checks_error[0] != '\0') {
+        reading->checks_ms = 0;
+        reading->checks_problem[0] = '\0';
+        reading->do_checkers_fail = false;
+    }
+}
+
 static void on_checks(void *context, const struct error *error, const struct latch_checks *checks) {
     struct latch_watch *watch = context;
     if (!watch->poller.is_closing) {
@@ -90,9 +136,10 @@ static void on_checks(void *context, const struct error *error, const struct lat
         (void)TEXT_COPY(reading->checks_error, error == NULL ? "" : error->message);
         if (error == NULL) {
             reading->checks_ms = poller_now_ms(&watch->poller);
-            latch_judge_checks(checks, reading->checks_problem);
+            reading->do_checkers_fail = latch_judge_checks(checks, reading->checks_problem);
             (void)TEXT_COPY(reading->move_id, checks->move.id);
         }
+        forget_outage_of_bucket(watch, reading);
     }
     end_turn(watch);
 }
@@ -314,34 +361,6 @@ struct latch_watch *latch_watch_create(const struct poller_options *options,
     memcpy(watch->drivers, drivers, sizeof watch->drivers);
     watch->reach = reach;
     return watch;
-}
-
-/* Returns what this poller has found out about the service's latch, or NULL if it has no findings
- * yet. For some latches, another poller (reach_watch.h) tests the right to write, and the result
- * lacks that test. find_write_error covers both pollers. */
-static const struct latch_reading *find_reading(const struct latch_watch *watch,
-                                                const char *service) {
-    for (uint32_t i = 0; i < SERVICE_MAX; i++) {
-        if (text_equal(watch->found[i].service, service)) {
-            return &watch->found[i].reading;
-        }
-    }
-    return NULL;
-}
-
-/* Returns why this node can't write the service's latch, or "" if it can or hasn't tried yet. Sets
- * *ret_tested_ms to the CLOCK_BOOTTIME of the last test, or to 0 if there was none. */
-static const char *find_write_error(const struct latch_watch *watch, uint32_t service,
-                                    uint64_t *ret_tested_ms) {
-    const struct reach_record *tested = reach_watch_find_latch_test(watch->reach, service);
-    if (tested != NULL) {
-        *ret_tested_ms = tested->began_ms;
-        return tested->failures > 0 ? tested->cause : "";
-    }
-    const struct latch_reading *own =
-        find_reading(watch, poller_state(&watch->poller)->services[service].name);
-    *ret_tested_ms = own == NULL ? 0 : own->write_ms;
-    return own == NULL ? "" : own->write_error;
 }
 
 uint64_t latch_watch_unwritable(const struct latch_watch *watch) {

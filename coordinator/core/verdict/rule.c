@@ -595,14 +595,6 @@ static uint64_t find_patience_ms(const struct judging *j) {
     if (is_certain || lacks_only_lease) {
         return 0;
     }
-    /* 7. Here the rule wants to undo the move and give the lease and the database back to the
-     * region to which users are still sent, although that region is dead or can't get its primary
-     * back. If two cut-overs have already ended without moving the users, wait longer before this
-     * undo. Otherwise the lease and the database would go back and forth between a dead region and
-     * a destination that keeps failing. */
-    if (is->was_fruitless && j->is_lost && is->is_deprived && j->ruling->to == is->users) {
-        return 2 * LONG_WAIT * is->confirm_ms;
-    }
     bool may_recover = is->regions[j->move->to].standing == STANDING_RETURNED;
     return may_recover ? LONG_WAIT * is->confirm_ms : is->confirm_ms;
 }

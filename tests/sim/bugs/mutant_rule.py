@@ -195,12 +195,6 @@ RULE_MUTANTS = {
         "false &&",
         features="steer-config,lease,errors",
     ),
-    "undo-after-fruitless": clause(
-        "parts go back and forth between a dead region and a destination that keeps failing",
-        "is->was_fruitless && j->is_lost && is->is_deprived",
-        "false",
-        features="steer-config,lease,errors",
-    ),
     # 5. A different answer replaces the open move.
     "no-patience": clause(
         "a move is replaced as soon as the answer differs",

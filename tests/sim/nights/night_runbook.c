@@ -94,7 +94,8 @@ static bool finish_work(struct sim *sim, const struct night_program *program) {
         return !(night->needs_old || program->is_of_switchover) || program->from == program->to ||
                (sim->stores[0].writable >> program->from & 1) == 0;
     }
-    return true;
+    /* The last step has started nothing if the region was dead when the step began. */
+    return !night->regions[program->to].is_stopped;
 }
 
 void night_fail_run(struct sim *sim, const struct night_program *program) {

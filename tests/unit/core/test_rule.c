@@ -326,16 +326,6 @@ TEST(test_the_parts_return_to_a_dead_region_unless_its_nodes_are_silent) {
     assert_true(ruling.is_turn_due);
 }
 
-TEST(test_after_two_fruitless_cut_overs_they_return_late_to_a_lost_region) {
-    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
-    take_lease();
-    is.was_fruitless = true;
-    set_standing(WEST, STANDING_DEAD);
-    EXPECT_TURN(EAST, DOWN, 8 * CONFIRM_MS);
-    set_standing(EAST, STANDING_RETURNED);
-    EXPECT_TURN(EAST, DOWN, 0);
-}
-
 /* --- 5. A different answer replaces the open move --- */
 
 TEST(test_the_move_is_held_at_once_and_replaced_after_confirm) {

@@ -71,8 +71,9 @@ void latch_watch_survey(struct latch_watch *watch, uint32_t service, latch_surve
 
 /* --- pure functions, in latch_judge.c --- */
 
-/* Describes what is wrong with a latch's health checks. Writes "" if nothing is wrong. */
-void latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZE]);
+/* Describes what is wrong with a latch's health checks. Writes "" if nothing is wrong. Returns true
+ * if the only problem is that Route 53's checkers can't read the latch's object. */
+bool latch_judge_checks(const struct latch_checks *checks, char words[REASON_SIZE]);
 
 /* Everything that latch_watch_survey has read about a latch. */
 struct latch_findings {
