@@ -50,8 +50,9 @@ def test_every_integration_test_is_run():
         return functions(test for test in tests if not NO_MONGOD.search(test))
 
     everything = collect("tests/integration", NOCTUA_MONGO="all")
-    assert simulated(everything) - simulated(collect("tests/integration")) == set()
-    left = functions(everything) - simulated(everything) - functions(collect("tests/integration", NOCTUA_TESTS="real"))
+    in_ci = simulated(collect("tests/integration")) | functions(collect("tests/integration", NOCTUA_TESTS="real"))
+    assert simulated(everything) - in_ci == set()
+    left = functions(everything) - in_ci
     patterns = re.findall(r"tests/(integration/\S+\.py)", release_commands())
     assert [test for test in left if not any(fnmatch(test, f"{pattern}::*") for pattern in patterns)] == []
 
