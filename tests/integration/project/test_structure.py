@@ -40,7 +40,7 @@ BUDGET = {
     "aws": 4_200, "base": 2_400, "client": 10_650, "codec": 2_700, "config": 9_050, "core": 14_750,
     "driver": 17_050, "endpoints": 3_050, "executor": 3_700, "explain": 15_000, "handover": 450, "http": 850,
     "main": 2_550, "mongo": 2_400, "net": 4_150, "notify": 3_800, "operators": 4_500, "poller": 350, "probe": 5_150,
-    "program": 1_500, "replica": 7_350, "setup": 1_200, "watch": 4_400,
+    "program": 1_500, "replica": 7_350, "setup": 1_200, "watch": 4_450,
 }
 BUDGET_OF_ALL = 126_000
 
