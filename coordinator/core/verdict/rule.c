@@ -377,6 +377,15 @@ static bool has_too_many_errors(const struct judging *j, uint32_t r) {
     return must_compare && !is_clearly_better(j, r);
 }
 
+/* Whether the users' region may still serve its users. A region that is lost only because its
+ * MongoDB primary can't return does so while it has the lease, since drivers follow a primary into
+ * any region. */
+static bool may_still_serve(const struct judging *j) {
+    const struct situation *is = j->is;
+    return !j->is_lost || (is->cannot_return && is->has_lease && !j->move->has_switched &&
+                           is->regions[is->users].standing != STANDING_DEAD);
+}
+
 /* Returns every reason why the region can't be the destination, as a mask of REASON_BIT values. */
 static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
@@ -402,7 +411,7 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
         {REASON_NO_DNS, !j->is_lost && !region->can_get_users && is->has_parts},
         {REASON_FEW_COPIES, !j->is_lost && lacks_copies(j, r)},
         {REASON_ERRORS, !j->is_lost && has_too_many_errors(j, r)},
-        {REASON_FAILED, (!j->is_lost || is_undo) && has_failed(j, r)},
+        {REASON_FAILED, (may_still_serve(j) || is_undo) && has_failed(j, r)},
         {REASON_NOT_READY, !j->is_lost && is->is_deprived && !is_ready},
     };
     uint32_t lacks = 0;

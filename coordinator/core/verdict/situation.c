@@ -292,9 +292,9 @@ static void read_move(const struct reading *r, struct situation *is) {
     move->has_failed = move->has_failed || move->asks;
     is->runbook_timeout_ms = run != NULL ? run->timeout_ms : 0;
 
-    bool has_lease =
+    is->has_lease =
         r->spec->policy.lease_ms == 0 || lease_region(r->state, r->service) == is->users;
-    is->is_deprived = !has_lease || move->has_promoted;
+    is->is_deprived = !is->has_lease || move->has_promoted;
     is->is_confirmed_dead = execution->suspect_index != 0 && !execution->of_errors &&
                             r->s->ruling.epoch != execution->epoch;
     is->has_lost_checks =

@@ -217,6 +217,21 @@ static uint32_t find_writable_region(const struct state *state, uint32_t service
     return found;
 }
 
+/* Whether `before_switch` has failed or was stopped halfway, in the open move or in the move that
+ * the open move has replaced, and no later run has succeeded. */
+static bool has_unfinished_run(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    uint64_t first_epoch = s->execution.epoch - (s->execution.turn != TURN_NONE);
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        if (run_is_before_switch(run) && text_equal(run->service, s->name) &&
+            run->epoch >= first_epoch && run->phase != RUN_OPEN && run->phase != RUN_DONE) {
+            return __builtin_popcount(s->writable) > 1;
+        }
+    }
+    return false;
+}
+
 bool concern_store_writable(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
@@ -229,7 +244,11 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
     /* An alarm that is open doesn't end merely because a move has begun. */
     bool is_open = facts->is_paged != NULL &&
                    facts->is_paged(facts->paged_context, ALARM_STORE_WRITABLE, s->name);
-    if (stray == NONE_INDEX || !service_is_managed(s) || (may_run && !is_stuck && !is_open)) {
+    /* After an unfinished run, the move gets only a short time to put the stores right. */
+    concern->hidden = may_run && !is_stuck && !is_open;
+    concern->page_after_ms = concern->hidden ? STEP_LATE_MS : 0;
+    if (stray == NONE_INDEX || !service_is_managed(s) ||
+        (concern->hidden && !has_unfinished_run(state, service))) {
         return false;
     }
     const char *other = document_region_name(state, stray);
@@ -256,6 +275,6 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
         concern_advise(concern, ADVICE(run, s->name, runbook));
     }
     concern_say(concern->sentence, "%s: ", s->name);
-    concern_end_sentence(concern, concern->text, "To put it right");
+    concern_end_sentence(concern, concern->text, may_run ? "The choices" : "To put it right");
     return true;
 }

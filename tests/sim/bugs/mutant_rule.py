@@ -115,8 +115,13 @@ RULE_MUTANTS = {
     ),
     "leaves-after-failure": clause(
         "a region that answers is left although the cut-over has failed",
-        "(!j->is_lost || is_undo) && has_failed(j, r)}",
+        "(may_still_serve(j) || is_undo) && has_failed(j, r)}",
         "is_undo && has_failed(j, r)}",
+    ),
+    "leaves-lagging-region-after-failure": clause(
+        "a region that serves is left after a failed cut-over, only because its members lag",
+        "(is->cannot_return && is->has_lease &&",
+        "(false && is->has_lease &&",
     ),
     "failure-forgotten": clause(
         "a cut-over that has failed is tried again at once",

@@ -2,6 +2,7 @@ explain_test_deps = [explain_dep, codec_dep, core_dep, base_dep, cmocka_dep, jan
 explain_test_include = [include_directories('.', '../core'), explain_private_include]
 explain_scene = static_library(
   'test_explain_scene',
+  'move_scene.c',
   'scene.c',
   'set_scene.c',
   'shown.c',
@@ -35,6 +36,7 @@ foreach name : [
   'report',
   'sets',
   'status',
+  'stores',
   'waiting_steps',
   'warnings',
 ]

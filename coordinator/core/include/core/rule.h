@@ -106,6 +106,7 @@ struct situation {
     /* The users' region, to which Noctua last sent the users. The fields up to `runs_after_move`
      * are about this region. */
     uint32_t users;
+    bool has_lease;         /* the open move has left the lease there, or there is no lease */
     bool is_deprived;       /* the users' region has lost its lease or writable database */
     uint64_t suspect_index; /* log index that opened the current confirm window, or 0 */
     bool is_suspected_of_errors;

@@ -1,0 +1,83 @@
+/* What people are told of a store that `before_switch` may have left writable. */
+#include "test.h"
+#include "explain/concerns.h"
+#include "move_scene.h"
+
+static void copy_concern(void *context, const struct concern *concern) {
+    *(struct concern *)context = *concern;
+}
+
+static bool is_store_paged(const void *context, enum alarm alarm, const char *service) {
+    (void)context, (void)service;
+    return alarm == ALARM_STORE_WRITABLE;
+}
+
+TEST(test_the_alarm_about_a_store_does_not_end_because_a_move_begins, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    tell_of_program(RUN_STEP_STARTED);
+    tell_of_program(RUN_STEP_FAILED);
+    group_carry_out(&group);
+    (void)group_run(&group, EVERYBODY, all_up, 60, 1000, NULL);
+    assert_int_equal(group_move(&group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_OK);
+    struct facts facts;
+    look(&facts, LEADER_PLACE);
+    facts.is_paged = is_store_paged;
+    struct concern concern = {0};
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), copy_concern, &concern);
+    assert_string_equal(concern.text, "before_switch may have left the store writable in two "
+                                      "regions. A move to us-east-1 is under way");
+}
+
+TEST(test_a_store_that_may_be_writable, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    tell_of_program(RUN_STEP_STARTED);
+    tell_of_program(RUN_STEP_FAILED);
+    expect_alarms(0);
+    step_waits_ms = 60000; /* a move that is stuck puts nothing right */
+    expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
+    step_waits_ms = 0;
+    group_carry_out(&group);
+    expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
+    expect_status("STORE WRITABLE",
+                  "nocturnal failed over to us-west-2 0s ago, and us-east-1 is still down. "
+                  "nocturnal: before_switch may have left the store writable in us-east-1, and the "
+                  "active region is us-west-2. Runbook prepare must succeed from us-east-1 to "
+                  "us-west-2. To put it right: noctuactl run nocturnal prepare");
+
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_ADOPT, 0), CORE_OK);
+    group_carry_out(&group);
+    expect_alarms(0);
+
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.1.word", "STORE WRITABLE");
+    expect_text("concerns.1.command", "noctuactl switchover nocturnal --to us-east-1");
+}
+
+/* After how long `store_writable` fires; -1 if it has no cause. */
+static int64_t store_pages_after_ms(void) {
+    struct facts facts;
+    struct concern concern = {0};
+    look(&facts, LEADER_PLACE);
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), copy_concern, &concern);
+    return concern.alarm == ALARM_NONE ? -1 : (int64_t)concern.page_after_ms;
+}
+
+TEST(test_an_unfinished_run_pages_unless_the_undo_is_quick, SHOWN) {
+    const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    assert_int_equal(store_pages_after_ms(), -1);
+    pass(west_down, 155);
+    assert_int_equal(group_execution(&group)->turn, TURN_UNDO);
+    assert_int_equal(store_pages_after_ms(), 30000);
+    carry_on_until(STEP_SWITCH);
+    finish_runbook();
+    assert_int_equal(store_pages_after_ms(), -1);
+}
