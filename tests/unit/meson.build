@@ -1,11 +1,15 @@
-# Each of these tests takes over 15 s. `make test` leaves them to the stage "sanitizers", which runs
+# Each of these tests takes over 8 s. `make test` leaves them to the stage "sanitizers", which runs
 # the suites "unit" and "lengthy".
 lengthy_tests = [
+  'codec-state',
   'core_random',
   'net_hostile',
   'net_peers',
+  'operators-screens',
   'replica-audit',
   'replica-disk',
+  'replica-guards',
+  'replica-proposals',
   'replica-rollback',
   'replica-snapshot',
 ]

@@ -94,8 +94,8 @@ if get_option('b_sanitize') == 'none'
         link_args: parts.get('link_args', []),
         dependencies: [cmocka_dep, parts['dependencies']],
       ),
-      # A certificate is read thousands of times: a fifth of what all unit tests work.
-      suite: name == 'tls' ? 'slow' : 'unit',
+      # These two repeat a long job once for each of its thousands of allocations.
+      suite: name in ['session', 'tls'] ? 'slow' : 'unit',
       timeout: 120,
     )
   endforeach

@@ -15,7 +15,7 @@ foreach name : ['backup', 'command', 'lease', 'moves', 'report', 'state', 'table
       include_directories: include_directories('../core'),
       dependencies: [codec_test_deps, openssl_dep],
     ),
-    suite: 'unit',
+    suite: ('codec-' + name) in lengthy_tests ? 'lengthy' : 'unit',
     timeout: 120,
   )
 endforeach

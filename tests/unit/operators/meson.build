@@ -29,7 +29,7 @@ foreach name : ['backup', 'choices', 'declared', 'screens', 'server', 'server_co
       ],
       dependencies: operators_test_deps,
     ),
-    suite: 'unit',
+    suite: ('operators-' + name) in lengthy_tests ? 'lengthy' : 'unit',
     timeout: 180,
   )
 endforeach
