@@ -1,5 +1,5 @@
-/* Compares rulings, which are the answers of the rule for moves (core/ruling.h), and provides the
- * texts for the reasons that a ruling gives. */
+/* A ruling (core/ruling.h) says where a service should be, and how far its move may go. This file
+ * compares rulings, and has the texts of their reasons. */
 #include "core/ruling.h"
 
 #include <stddef.h>

@@ -146,7 +146,12 @@ static bool find_lost(const struct judging *j) {
      * down or users can't be sent there. */
     bool may_be_dead = was_lost && is->has_lost_checks && !is_voted_down(j, j->move->to) &&
                        is->regions[j->move->to].can_get_users;
-    return (is_dead && !ruling_excuses(j->ruling, is->users)) || may_be_dead || is->cannot_return;
+    /* After a failed runbook, the destination's store may be read-only. If the users' region serves
+     * without its primary, they had better wait there until its members have caught up. */
+    bool should_wait =
+        is->serves_while_lagging && j->move->has_runbook_failed && !j->move->has_switched;
+    return (is_dead && !ruling_excuses(j->ruling, is->users)) || may_be_dead ||
+           (is->cannot_return && !should_wait);
 }
 
 /* --- notes that the rule carries from one ruling to the next --- */
@@ -167,9 +172,9 @@ static void note_copies(const struct judging *j, uint32_t r) {
     bool is_back = notes->was_dead && !is_dead;
     if (is_leaving(j) && is_destination(j, r) && is->ready_within_ms != 0) {
         bool is_new_move = is->last->epoch != j->move->epoch;
-        /* A new move starts a new deadline for scaling up only if a person or a schedule ordered
-         * the move, or if the region was voted alive after the last request to scale up. So
-         * repeated automatic moves can't keep extending the deadline. */
+        /* The first move to a region sets the deadline. A later automatic move renews the deadline
+         * only if the region has come up in between (`has_answered`), so that repeated moves can't
+         * wait for ever for a region that never starts. An ordered move always renews it. */
         if (notes->due_ms == 0 ||
             (is_new_move && (j->move->mover != MOVER_NOCTUA || notes->has_answered))) {
             notes->due_ms = is->now_ms + is->ready_within_ms;
@@ -377,15 +382,6 @@ static bool has_too_many_errors(const struct judging *j, uint32_t r) {
     return must_compare && !is_clearly_better(j, r);
 }
 
-/* Whether the users' region may still serve its users. A region that is lost only because its
- * MongoDB primary can't return does so while it has the lease, since drivers follow a primary into
- * any region. */
-static bool may_still_serve(const struct judging *j) {
-    const struct situation *is = j->is;
-    return !j->is_lost || (is->cannot_return && is->has_lease && !j->move->has_switched &&
-                           is->regions[is->users].standing != STANDING_DEAD);
-}
-
 /* Returns every reason why the region can't be the destination, as a mask of REASON_BIT values. */
 static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
@@ -411,7 +407,7 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
         {REASON_NO_DNS, !j->is_lost && !region->can_get_users && is->has_parts},
         {REASON_FEW_COPIES, !j->is_lost && lacks_copies(j, r)},
         {REASON_ERRORS, !j->is_lost && has_too_many_errors(j, r)},
-        {REASON_FAILED, (may_still_serve(j) || is_undo) && has_failed(j, r)},
+        {REASON_FAILED, (!j->is_lost || is_undo) && has_failed(j, r)},
         {REASON_NOT_READY, !j->is_lost && is->is_deprived && !is_ready},
     };
     uint32_t lacks = 0;

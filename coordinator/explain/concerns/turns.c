@@ -218,7 +218,7 @@ static uint32_t find_writable_region(const struct state *state, uint32_t service
 }
 
 /* Whether `before_switch` has failed or was stopped halfway, in the open move or in the move that
- * the open move has replaced, and no later run has succeeded. */
+ * the open move has replaced, and two stores may still be writable. */
 static bool has_unfinished_run(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     uint64_t first_epoch = s->execution.epoch - (s->execution.turn != TURN_NONE);
@@ -257,7 +257,7 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
         /* Name no region, because the move's own run makes its destination writable. */
         concern_say(concern->text,
                     "before_switch may have left the store writable in two regions. A move to %s "
-                    "is under way",
+                    "has not ended",
                     document_region_name(state, s->execution.to));
     } else {
         concern_say(

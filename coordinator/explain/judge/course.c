@@ -126,11 +126,14 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
             concern_say(text, "; its store may be read-only until before_switch has ended");
         }
     } else if (is_open_move(execution) && move_has_promoted(execution)) {
-        concern_say(text,
-                    spec_promotes(&state->spec.services[service].mongo)
-                        ? "; the primary may be in %s already"
-                        : "; before_switch may have made %s writable",
-                    document_region_name(state, execution->to));
+        const struct step *runbook = execution_find_step(execution, STEP_BEFORE_SWITCH);
+        const char *to = document_region_name(state, execution->to);
+        if (spec_promotes(&state->spec.services[service].mongo)) {
+            concern_say(text, "; the primary may be in %s already", to);
+        }
+        if (runbook != NULL && runbook->attempts > 0) {
+            concern_say(text, "; before_switch may have made %s writable", to);
+        }
     }
 }
 

@@ -115,13 +115,13 @@ RULE_MUTANTS = {
     ),
     "leaves-after-failure": clause(
         "a region that answers is left although the cut-over has failed",
-        "(may_still_serve(j) || is_undo) && has_failed(j, r)}",
+        "(!j->is_lost || is_undo) && has_failed(j, r)}",
         "is_undo && has_failed(j, r)}",
     ),
     "leaves-lagging-region-after-failure": clause(
         "a region that serves is left after a failed cut-over, only because its members lag",
-        "(is->cannot_return && is->has_lease &&",
-        "(false && is->has_lease &&",
+        "is->serves_while_lagging &&",
+        "false &&",
     ),
     "failure-forgotten": clause(
         "a cut-over that has failed is tried again at once",
@@ -189,8 +189,8 @@ RULE_MUTANTS = {
     ),
     "primary-can-always-return": clause(
         "a region to which the primary can't return still counts as answering",
-        " || is->cannot_return;",
-        ";",
+        "(is->cannot_return && !should_wait);",
+        "(false && !should_wait);",
         features="steer-config,lease,errors",
     ),
     # 4. Without a reason or a destination, the answer is the users' region.

@@ -226,6 +226,7 @@ void score_take_sample(struct sim *sim) {
         .is_ordered = !execution->automatic,
         .has_late_change = target_last_late_us(sim->target) + SCORE_SAMPLE_US >= sim->now_us,
         .is_by_latch = target_pair_is_armed(sim->target, 0, world_services[0]),
+        .evicts = target_latch_evicts(sim->target, world_services[0]),
         .alarms = pages_about(sim->pages, world_services[0], sim->now_us),
     };
     if (score.count > 0 && sample[-1].is_api_down != sample->is_api_down) {

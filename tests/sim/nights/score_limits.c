@@ -7,6 +7,18 @@ static const struct region_sample *final_region(const struct score *score, uint3
     return &score->samples[score->count - 1].regions[region];
 }
 
+/* Whether two automatic moves have sent users away and back by the armed latch. That leaves no trip
+ * if Route 53's checkers were slower, but Noctua can't know how many checkers have followed. */
+static bool has_recalled_latch(const struct score *score) {
+    uint32_t changes = 0;
+    for (uint32_t t = 1; t < score->count; t++) {
+        const struct sample *sample = &score->samples[t];
+        changes +=
+            sample[-1].is_by_latch && !sample->is_ordered && sample->evicts != sample[-1].evicts;
+    }
+    return changes > 1;
+}
+
 /* A night is shorter than `cooldown`, so it has one automatic move. A second one is free if the
  * region hasn't answered since users were sent there. */
 static bool is_cooling(const struct score *score, uint32_t zone) {
@@ -20,7 +32,7 @@ static bool is_cooling(const struct score *score, uint32_t zone) {
             return true;
         }
     }
-    return moves > 1;
+    return moves > 1 || (moves == 0 && has_recalled_latch(score));
 }
 
 /* A cut-over shows as a pause, or else as a part that is in another region for a while. A

@@ -46,6 +46,7 @@ struct sample {
     bool is_ordered;      /* the last move is a person's */
     bool has_late_change; /* a change of records has just landed that nobody waited for any more */
     bool is_by_latch;     /* DNS answers by an armed pair */
+    bool evicts;          /* the latch says to leave home */
     bool has_two_stores;  /* writable, in regions that answer */
     uint64_t alarms;      /* that are open */
 };

@@ -42,6 +42,7 @@ void latch_see(const struct sim_target *target, const char *key, struct latch_se
     if (version != NULL) {
         const char *fence = strstr(version->body, name);
         ret->is_there = true;
+        ret->evicts = strstr(version->body, "EVICT-") != NULL;
         (void)TEXT_COPY(ret->etag, version->etag);
         if (fence != NULL) {
             fence += strlen(name);
@@ -200,12 +201,20 @@ bool target_pair_is_armed(const struct sim_target *target, uint32_t zone, const 
            leads_to(find_half(target, zone, service, RECORD_SECONDARY), STANDBY_ADDRESS);
 }
 
-bool target_latch_has_fence(const struct sim_target *target, const char *service) {
+static struct latch_seen see_latch_of(const struct sim_target *target, const char *service) {
     char key[OBJECT_KEY_MAX + 1];
     struct latch_seen seen;
     (void)snprintf(key, sizeof key, "noctua/" SIM_CLUSTER "/%s", service);
     latch_see(target, key, &seen);
-    return seen.fence[0] != '\0';
+    return seen;
+}
+
+bool target_latch_has_fence(const struct sim_target *target, const char *service) {
+    return see_latch_of(target, service).fence[0] != '\0';
+}
+
+bool target_latch_evicts(const struct sim_target *target, const char *service) {
+    return see_latch_of(target, service).evicts;
 }
 
 void target_answer(const struct sim_target *target, uint32_t zone, const char *service,

@@ -54,6 +54,8 @@ void target_make_pair(struct sim_target *target, uint32_t zone, const char *serv
                       const char *move, const char *proof);
 /* The pair leads home, and to us-west-2 when the object says so. */
 bool target_pair_is_armed(const struct sim_target *target, uint32_t zone, const char *service);
+/* The latch's object tells Route 53's checkers to leave home. */
+bool target_latch_evicts(const struct sim_target *target, const char *service);
 /* Whether the service's object carries a fence. A release removes the fence. */
 bool target_latch_has_fence(const struct sim_target *target, const char *service);
 /* What DNS answers for the service, by its records and their health. */

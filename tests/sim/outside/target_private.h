@@ -25,7 +25,7 @@ void target_edit(struct sim_target *target, uint32_t place, const char *json);
 
 /* An object before a request to S3 was carried out. */
 struct latch_seen {
-    bool is_there;
+    bool is_there, evicts;
     char key[OBJECT_KEY_MAX + 1], etag[OBJECT_ETAG_SIZE], fence[FENCE_TEXT_SIZE];
 };
 

@@ -27,7 +27,16 @@ TEST(test_the_alarm_about_a_store_does_not_end_because_a_move_begins, SHOWN) {
     struct concern concern = {0};
     concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), copy_concern, &concern);
     assert_string_equal(concern.text, "before_switch may have left the store writable in two "
-                                      "regions. A move to us-east-1 is under way");
+                                      "regions. A move to us-east-1 has not ended");
+}
+
+/* After how long `store_writable` fires; -1 if it has no cause. */
+static int64_t store_pages_after_ms(void) {
+    struct facts facts;
+    struct concern concern = {0};
+    look(&facts, LEADER_PLACE);
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), copy_concern, &concern);
+    return concern.alarm == ALARM_NONE ? -1 : (int64_t)concern.page_after_ms;
 }
 
 TEST(test_a_store_that_may_be_writable, SHOWN) {
@@ -36,7 +45,7 @@ TEST(test_a_store_that_may_be_writable, SHOWN) {
     carry_on_until(STEP_SWITCH);
     tell_of_program(RUN_STEP_STARTED);
     tell_of_program(RUN_STEP_FAILED);
-    expect_alarms(0);
+    assert_int_equal(store_pages_after_ms(), 30000);
     step_waits_ms = 60000; /* a move that is stuck puts nothing right */
     expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
     step_waits_ms = 0;
@@ -58,15 +67,6 @@ TEST(test_a_store_that_may_be_writable, SHOWN) {
     show(document_status, LEADER_PLACE);
     expect_text("concerns.1.word", "STORE WRITABLE");
     expect_text("concerns.1.command", "noctuactl switchover nocturnal --to us-east-1");
-}
-
-/* After how long `store_writable` fires; -1 if it has no cause. */
-static int64_t store_pages_after_ms(void) {
-    struct facts facts;
-    struct concern concern = {0};
-    look(&facts, LEADER_PLACE);
-    concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), copy_concern, &concern);
-    return concern.alarm == ALARM_NONE ? -1 : (int64_t)concern.page_after_ms;
 }
 
 TEST(test_an_unfinished_run_pages_unless_the_undo_is_quick, SHOWN) {

@@ -18,8 +18,8 @@
  * part is left out of the sum, so users wait longer than the sum says. */
 #define PROMISE_UNKNOWN UINT64_MAX
 
-/* How long each part of a move (enum promise_part, such as detection or promotion) takes by itself,
- * ignoring that some parts overlap. */
+/* The estimates from which `status` predicts when users will be served: how long each part of a
+ * move, such as detection or promotion, takes by itself. Some parts overlap. */
 struct promise_times {
     uint64_t ms[PART_COUNT]; /* 0 if the move has no such part; may be PROMISE_UNKNOWN */
     /* True if the cut-over waits for the new region's copies (pods, tasks or instances), as it does

@@ -86,6 +86,8 @@ struct move_facts {
     bool asks;              /* `before_switch` has failed, and waits for a person's answer */
     bool has_failed;        /* a step of the cut-over has failed, or is stuck */
     bool is_paused;
+    /* The step `before_switch` has ended with a failure, so nobody can retry it. */
+    bool has_runbook_failed;
     /* Noctua may not redirect the move by itself, because the service's mode isn't `auto`,
      * automation is halted, or an override such as a veto applies. */
     bool needs_permission;
@@ -106,7 +108,6 @@ struct situation {
     /* The users' region, to which Noctua last sent the users. The fields up to `runs_after_move`
      * are about this region. */
     uint32_t users;
-    bool has_lease;         /* the open move has left the lease there, or there is no lease */
     bool is_deprived;       /* the users' region has lost its lease or writable database */
     uint64_t suspect_index; /* log index that opened the current confirm window, or 0 */
     bool is_suspected_of_errors;
@@ -117,6 +118,9 @@ struct situation {
     /* A move may have promoted a MongoDB member elsewhere, and the region to which users are sent
      * has no member that is fit to become primary again. */
     bool cannot_return;
+    /* The primary can't return only because the region's members lag, and the service has no lease.
+     * The region may then still serve, since MongoDB's drivers follow a primary into any region. */
+    bool serves_while_lagging;
     /* The move has switched away from the users' region, so the nodes no longer run that region's
      * checks that have `standby: skip`. */
     bool has_lost_checks;
