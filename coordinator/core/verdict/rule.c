@@ -146,12 +146,7 @@ static bool find_lost(const struct judging *j) {
      * down or users can't be sent there. */
     bool may_be_dead = was_lost && is->has_lost_checks && !is_voted_down(j, j->move->to) &&
                        is->regions[j->move->to].can_get_users;
-    /* After a failed runbook, the destination's store may be read-only. If the users' region serves
-     * without its primary, they had better wait there until its members have caught up. */
-    bool should_wait =
-        is->serves_while_lagging && j->move->has_runbook_failed && !j->move->has_switched;
-    return (is_dead && !ruling_excuses(j->ruling, is->users)) || may_be_dead ||
-           (is->cannot_return && !should_wait);
+    return (is_dead && !ruling_excuses(j->ruling, is->users)) || may_be_dead || is->cannot_return;
 }
 
 /* --- notes that the rule carries from one ruling to the next --- */

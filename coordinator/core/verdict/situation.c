@@ -204,7 +204,6 @@ static void read_steps(const struct execution *execution, uint64_t now_ms,
             is_wait_released = step->phase == STEP_RELEASED;
         } else if (step->kind == STEP_BEFORE_SWITCH) {
             move->awaits_runbook = !step_is_ended(step->phase);
-            move->has_runbook_failed = has_failed;
         } else if (step_kinds[step->kind].target == TARGET_SET && step->phase != STEP_WAITING &&
                    !step_is_ended(step->phase) && !move->has_switched) {
             move->has_failed = move->has_failed || now_ms >= step->started_wall_ms + SET_STUCK_MS;
@@ -300,10 +299,8 @@ static void read_move(const struct reading *r, struct situation *is) {
                             r->s->ruling.epoch != execution->epoch;
     is->has_lost_checks =
         move->has_switched && execution->to != is->users && skips_some_check(r, is->users);
-    enum reason set_lack =
-        move->has_promoted && r->knows_set ? find_set_lack(r, is->users, false) : REASON_NONE;
-    is->cannot_return = set_lack != REASON_NONE;
-    is->serves_while_lagging = set_lack == REASON_LAG && r->spec->policy.lease_ms == 0;
+    is->cannot_return =
+        move->has_promoted && r->knows_set && find_set_lack(r, is->users, false) != REASON_NONE;
     const struct service_readings *readings = &r->input->readings[r->service];
     bool knows_dns = !readings->zones_are_unread || latch_leads_to(r, execution->to);
     is->is_set_unread = !r->knows_set;

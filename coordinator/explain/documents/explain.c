@@ -313,12 +313,9 @@ static void choices_of_open(const struct story *story, json_t *choices) {
         char number[24];
         (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
         document_offer(choices,
-                       !state->services[story->service].ruling.is_lost
-                           ? "if the runbook hangs, let it fail now, which gives the move up"
-                       : outage_looks_down(story->facts, story->service,
-                                           course_users_region(&state->services[story->service]))
+                       state->services[story->service].ruling.is_lost
                            ? "if the runbook hangs, let it fail now; the move goes on without it"
-                           : "if the runbook hangs, let it fail now, which may give the move up",
+                           : "if the runbook hangs, let it fail now, which gives the move up",
                        ADVICE(runs_abort, number));
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {

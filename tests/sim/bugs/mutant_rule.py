@@ -118,11 +118,6 @@ RULE_MUTANTS = {
         "(!j->is_lost || is_undo) && has_failed(j, r)}",
         "is_undo && has_failed(j, r)}",
     ),
-    "leaves-lagging-region-after-failure": clause(
-        "a region that serves is left after a failed cut-over, only because its members lag",
-        "is->serves_while_lagging &&",
-        "false &&",
-    ),
     "failure-forgotten": clause(
         "a cut-over that has failed is tried again at once",
         "return j->ruling->regions[r].failed_ms != 0 || (",
@@ -189,8 +184,8 @@ RULE_MUTANTS = {
     ),
     "primary-can-always-return": clause(
         "a region to which the primary can't return still counts as answering",
-        "(is->cannot_return && !should_wait);",
-        "(false && !should_wait);",
+        " || is->cannot_return;",
+        ";",
         features="steer-config,lease,errors",
     ),
     # 4. Without a reason or a destination, the answer is the users' region.

@@ -189,6 +189,11 @@ enum score_limit score_limit_of_trip(const struct score *score, const struct tri
     if (left->is_deprived && !left->can_have_primary) {
         return LIMIT_MONGO;
     }
+    /* The move can't be undone, and nobody knows which store the failed run has left writable.
+     * Holding the users would strand them whenever the run had already moved the store. */
+    if (!left->can_have_primary && score->samples[trip->arrived].regions[trip->to].has_failed_run) {
+        return LIMIT_FAILED_RUN;
+    }
     /* The checks needed to see the recovery for `confirm`. */
     for (uint32_t t = score_before(trip->sent, score->notice + score->confirm); t < trip->arrived;
          t++) {

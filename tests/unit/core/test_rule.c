@@ -29,25 +29,6 @@ TEST(test_it_is_lost_if_its_primary_cannot_return) {
     EXPECT(WEST, ALL, NONE);
 }
 
-TEST(test_a_region_that_serves_without_its_primary_is_not_left_after_a_failure) {
-    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
-    promote();
-    is.cannot_return = is.serves_while_lagging = is.move.has_failed = true;
-    EXPECT(WEST, ALL, NONE); /* a step that is stuck may still succeed */
-    is.move.has_runbook_failed = true;
-    is.serves_while_lagging = false;
-    EXPECT(WEST, ALL, NONE);
-    is.serves_while_lagging = is.move.has_switched = true;
-    EXPECT(WEST, ALL, NONE);
-    is.move.has_switched = false;
-    EXPECT_TURN(EAST, FAILED, 0); /* the gate replication_lag holds this undo for now */
-    assert_false(ruling.is_lost);
-    set_standing(EAST, STANDING_FAILING); /* perhaps by chance */
-    EXPECT_TURN(EAST, FAILED, 0);
-    set_standing(EAST, STANDING_DEAD);
-    EXPECT(WEST, ALL, NONE);
-}
-
 /* --- 1. Leaving needs a reason --- */
 
 TEST(test_a_failure_is_a_reason_until_the_region_is_well) {

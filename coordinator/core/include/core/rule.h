@@ -86,8 +86,6 @@ struct move_facts {
     bool asks;              /* `before_switch` has failed, and waits for a person's answer */
     bool has_failed;        /* a step of the cut-over has failed, or is stuck */
     bool is_paused;
-    /* The step `before_switch` has ended with a failure, so nobody can retry it. */
-    bool has_runbook_failed;
     /* Noctua may not redirect the move by itself, because the service's mode isn't `auto`,
      * automation is halted, or an override such as a veto applies. */
     bool needs_permission;
@@ -118,9 +116,6 @@ struct situation {
     /* A move may have promoted a MongoDB member elsewhere, and the region to which users are sent
      * has no member that is fit to become primary again. */
     bool cannot_return;
-    /* The primary can't return only because the region's members lag, and the service has no lease.
-     * The region may then still serve, since MongoDB's drivers follow a primary into any region. */
-    bool serves_while_lagging;
     /* The move has switched away from the users' region, so the nodes no longer run that region's
      * checks that have `standby: skip`. */
     bool has_lost_checks;
