@@ -32,8 +32,10 @@ struct latch_reading {
     uint64_t checks_ms;
     /* What is wrong with the latch's Route 53 health checks; "" if nothing is. */
     char checks_problem[REASON_SIZE];
-    bool do_checkers_fail;  /* that problem is that Route 53's checkers can't read the object */
-    bool has_bucket_failed; /* while they failed, this node couldn't write the object either */
+    /* If that problem is that Route 53's checkers can't read the object: when that was first seen,
+     * and what this node's next test of the bucket has shown. Otherwise both are 0. */
+    uint64_t unreadable_ms;
+    enum { BUCKET_UNTESTED, BUCKET_WORKED, BUCKET_FAILED } bucket;
     /* The ID of the latch's Route 53 health check named `move`; "" if that check doesn't exist.
      * When the check finds the keyword in the S3 object, Route 53 sends the users to the
      * standby. */
@@ -115,17 +117,26 @@ static void end_turn(struct latch_watch *watch) {
 
 /* Route 53's checkers also fail while the latch's bucket is down. If the bucket works again and
  * Route 53's API is down by then, that finding can't be renewed. Forget it, or it would keep Noctua
- * from using the latch in the very outage for which the latch exists. */
+ * from using the latch in the very outage for which the latch exists. But keep the finding if the
+ * checkers already failed while the bucket worked, because its policy then shuts them out. */
 static void forget_outage_of_bucket(const struct latch_watch *watch,
                                     struct latch_reading *reading) {
     uint32_t service = state_find_service(poller_state(&watch->poller), watch->service_name);
+    if (service == NONE_INDEX || reading->unreadable_ms == 0) {
+        reading->bucket = BUCKET_UNTESTED;
+        return;
+    }
+    const struct reach_record *test = reach_watch_find_latch_test(watch->reach, service);
     uint64_t tested_ms;
-    bool fails = service != NONE_INDEX && find_write_error(watch, service, &tested_ms)[0] != '\0';
-    reading->has_bucket_failed = reading->do_checkers_fail && (reading->has_bucket_failed || fails);
-    if (reading->has_bucket_failed && !fails && reading->checks_error[0] != '\0') {
-        reading->checks_ms = 0;
+    bool fails = find_write_error(watch, service, &tested_ms)[0] != '\0';
+    bool is_tested = tested_ms > reading->unreadable_ms && (test == NULL || !test->is_busy);
+    if (reading->bucket == BUCKET_UNTESTED && (fails || is_tested)) {
+        reading->bucket = fails ? BUCKET_FAILED : BUCKET_WORKED;
+    }
+    if (reading->bucket == BUCKET_FAILED && !fails && reading->checks_error[0] != '\0') {
+        reading->checks_ms = reading->unreadable_ms = 0;
         reading->checks_problem[0] = '\0';
-        reading->do_checkers_fail = false;
+        reading->bucket = BUCKET_UNTESTED;
     }
 }
 
@@ -136,7 +147,11 @@ static void on_checks(void *context, const struct error *error, const struct lat
         (void)TEXT_COPY(reading->checks_error, error == NULL ? "" : error->message);
         if (error == NULL) {
             reading->checks_ms = poller_now_ms(&watch->poller);
-            reading->do_checkers_fail = latch_judge_checks(checks, reading->checks_problem);
+            if (!latch_judge_checks(checks, reading->checks_problem)) {
+                reading->unreadable_ms = 0;
+            } else if (reading->unreadable_ms == 0) {
+                reading->unreadable_ms = reading->checks_ms;
+            }
             (void)TEXT_COPY(reading->move_id, checks->move.id);
         }
         forget_outage_of_bucket(watch, reading);

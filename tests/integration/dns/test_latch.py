@@ -1,5 +1,7 @@
 """The DNS latch, row by row of docs/topics/dns.md, "During a failover". The judge is what DNS answers over time."""
 
+import time
+
 import latch
 import noctua
 import pytest
@@ -128,6 +130,30 @@ def test_nobody_can_read_the_object(group, world, traffic, change):
     wait_for_records(world, OTHER, OTHER)
     traffic.stay(OTHER)
     assert traffic.regions() == [HOME, OTHER]
+
+
+@pytest.mark.slow
+def test_an_outage_of_the_bucket_does_not_excuse_its_policy(group, world):
+    """Otherwise a move would rely on a latch that no checker can read, while Route 53's API is down."""
+    def row(what):
+        return next(row for row in group.ask("ready", "nocturnal", check=False)["rows"] if row["what"] == what)
+
+    def stays_shut_out():
+        end = time.monotonic() + 6  # two readings of the latch
+        while time.monotonic() < end:
+            assert "the bucket's policy" in row("latch checkers")["value"]
+            time.sleep(0.5)
+
+    latch.make_named_checks(world)
+    world.control("POST", f"/buckets/{latch.BUCKET}", {"checkers_shut_out": True})
+    noctua.wait_until(lambda: "the bucket's policy" in row("latch checkers")["value"], 30, "the fault is found")
+    stays_shut_out()
+    world.region(OTHER, "refuse")
+    world.fault(kind="dead")
+    stays_shut_out()
+    world.region(OTHER, "up")
+    noctua.wait_until(lambda: row("latch rights")["result"] == "pass", 30, "the bucket works again")
+    stays_shut_out()
 
 
 @pytest.mark.slow
