@@ -99,11 +99,21 @@ static bool complain_of_lookalike(const char *word) {
     return true;
 }
 
+/* A script or a $(cat FILE) with Windows line ends leaves a carriage return after a word. */
+static void drop_carriage_returns(int argc, char **argv) {
+    for (int i = 1; i < argc; i++) {
+        if (text_ends_with(argv[i], "\r") && access(argv[i], F_OK) != 0) {
+            argv[i][strlen(argv[i]) - 1] = '\0';
+        }
+    }
+}
+
 bool arguments_prepare(int *argc, char **argv) {
     static char joined[64];
     char words[64] = "";
     const struct client_command *command = NULL;
     const char *unknown = NULL;
+    drop_carriage_returns(*argc, argv);
     for (int i = 1; i < *argc && !text_equal(argv[i], "--"); i++) {
         uint32_t count = 0;
         if (text_equal(argv[i], "-?") || text_equal(argv[i], "--usage")) {

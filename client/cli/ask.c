@@ -376,7 +376,7 @@ bool ask_to_type(const struct options *options, const char *word, const char *pu
     (void)fflush(out);
     bool typed = fgets(line, sizeof line, stdin) != NULL;
     if (typed) {
-        line[strcspn(line, "\n")] = '\0';
+        line[strcspn(line, "\r\n")] = '\0';
     } else {
         (void)fputc('\n', out);
     }

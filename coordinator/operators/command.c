@@ -1,6 +1,7 @@
 /* Turns a user's request into a command, and proposes the command to the log. This file dispatches
  * all commands, and handles overrides and choices itself. A mistake that shows in the current state
  * is refused here, with a helpful message. state_apply makes the final decision. */
+#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -13,16 +14,32 @@
 #include "explain/preview.h"
 #include "server_private.h"
 
+#define BYTE_ORDER_MARK "\xef\xbb\xbf"
+
 bool request_take_text(struct operator_request *request, const char *what, const char *text,
                        char *to, size_t to_size) {
-    if (!text_is_utf8(text, strlen(text))) {
-        return request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s isn't UTF-8", what);
+    size_t used = 0;
+    text += text_starts_with(text, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
+    for (; *text != '\0'; text++) {
+        unsigned char byte = (unsigned char)*text;
+        if (byte == '\r' && text[1] == '\n') {
+            continue;
+        }
+        if (iscntrl(byte) && !isspace(byte)) {
+            return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                                "%s has the control character 0x%02x: paste it as plain text", what,
+                                byte);
+        }
+        if (used == to_size - 1) {
+            return request_fail(request, EXIT_CODE_USAGE, "MALFORMED",
+                                "%s is longer than %zu bytes", what, to_size - 1);
+        }
+        /* Word processors end a line with a vertical tab, and a page with a form feed. */
+        to[used++] = (char)(strchr("\r\v\f", byte) != NULL ? '\n' : byte);
     }
-    if (!text_copy(to, to_size, text)) {
-        return request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s is longer than %zu bytes",
-                            what, to_size - 1);
-    }
-    return true;
+    to[used] = '\0';
+    return text_is_utf8(to, used) ||
+           request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "%s isn't UTF-8", what);
 }
 
 /* Copies a text that must be a name or empty. */
