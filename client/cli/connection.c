@@ -17,6 +17,7 @@
 #include "lines.h"
 #include "net/tls.h"
 
+#define CERTIFICATE_WARNING_DAYS 21 /* people may not use noctuactl every week */
 #define LOOK_EVERY_MS 25
 #define RETRY_MS 100
 #define LOOKUP_RETRY_MS 1000
@@ -442,6 +443,20 @@ static enum error_code parse_id(struct connection *c, const char *id, struct err
     return ERROR_OK;
 }
 
+/* No node knows a user's certificate until it is used, so no alarm can tell of its end. */
+static void warn_of_expiry(const struct tls_identity *identity, const char *directory) {
+    static bool has_warned;
+    int64_t days = tls_identity_days_left(identity, clock_wall_ms(&clock_system));
+    if (days < CERTIFICATE_WARNING_DAYS && !has_warned) {
+        has_warned = true;
+        (void)fprintf(stderr,
+                      "noctuactl: warning: your %s in %s expires within %d day%s, and then no "
+                      "command works. Renew it as docs/security.md says\n",
+                      tls_identity_expiring(identity), directory, (int)days + 1,
+                      days == 0 ? "" : "s");
+    }
+}
+
 enum error_code connection_create(const char *endpoints, const char *tls, const char *id,
                                   uint64_t timeout_ms, struct connection **ret_connection,
                                   struct error *error) {
@@ -468,6 +483,7 @@ enum error_code connection_create(const char *endpoints, const char *tls, const 
         free(c);
         return code;
     }
+    warn_of_expiry(c->lines.identity, tls);
     (void)uv_timer_init(&c->loop, &c->timer);
     c->lines.loop = &c->loop;
     c->timeout_ms = timeout_ms;

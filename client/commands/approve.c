@@ -1,5 +1,5 @@
-/* `approve --from REGION` approves the failovers that wait because of that region's outage. It
- * lists those failovers, asks for confirmation once, and then sends each service's ordinary
+/* `approve --from REGION` approves the failovers, redirections and undos that lead out of that
+ * region. It lists those moves, asks for confirmation once, and then sends each service's ordinary
  * approval. So the group checks each service's gates (the safety conditions of a move) and the
  * user's rights as usual. The command keeps no state: if it is run again, it finds the services
  * that still wait. */
@@ -78,7 +78,8 @@ static bool is_forbidden(const json_t *row) {
 /* Builds the command's output document: {region, services [{name, to, epoch, lag_ms, may_not,
  * result, message}], left_out [name]}. `result` is "waits", "approved", "moved", "changed",
  * "refused" or "unknown". `left_out` lists the services that need urgent attention because of the
- * region, but have no failover that waits for approval. */
+ * region, but have no move out of it that waits for approval. The key `elsewhere` lists the
+ * commands that approve the moves out of other regions. */
 static json_t *list_services(const json_t *status, const char *region) {
     json_t *services = json_array();
     json_t *left_out = json_array();
@@ -101,8 +102,14 @@ static json_t *list_services(const json_t *status, const char *region) {
         }
     }
     json_decref(seen);
-    return json_pack("{s:s, s:o, s:o}", "region", region, "services", services, "left_out",
-                     left_out);
+    json_t *elsewhere = json_array();
+    json_array_foreach(json_object_get(status, "approvals"), i, row) {
+        if (!text_equal(field_text(row, "region"), region)) {
+            (void)json_array_append(elsewhere, json_object_get(row, "command"));
+        }
+    }
+    return json_pack("{s:s, s:o, s:o, s:o}", "region", region, "services", services, "left_out",
+                     left_out, "elsewhere", elsewhere);
 }
 
 /* Returns the document's services that the user may approve. */
@@ -142,6 +149,10 @@ static void say_left_out(const json_t *document, FILE *out) {
     if (json_array_size(others) > 0) {
         (void)fprintf(out, "Left out, because no failover waits for approval: %s. See: %s\n",
                       join_lines(others, ", ", names, sizeof names), ADVICE(status));
+    }
+    json_array_foreach(json_object_get(document, "elsewhere"), i, row) {
+        (void)fprintf(out, "Moves out of another region wait for approval: %s\n",
+                      line_of((json_t *)row));
     }
 }
 

@@ -148,26 +148,6 @@ static int run_plan(const struct options *options) {
     return ask_move(&dry, NOCTUA__MOVE_REQUEST__KIND__FAILOVER, options->arguments[0]);
 }
 
-/* Sets or ends a veto, a pause or a maintenance. A maintenance names its region first, and holds
- * for all services unless it names one. */
-static int run_override(const struct options *options) {
-    Noctua__OverrideRequest wanted = NOCTUA__OVERRIDE_REQUEST__INIT;
-    if (options->argument_count == 0 && !options->all) {
-        return complain_with(EXIT_USAGE, "name a service, or --all for every one");
-    }
-    wanted.kind = (Noctua__OverrideRequest__Kind)options->command->kind;
-    wanted.end = options->command->ends;
-    if (wanted.kind == NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE) {
-        wanted.region = request_text(options->arguments[0]);
-        wanted.service = request_text(options->arguments[1]);
-    } else {
-        wanted.service = request_text(options->arguments[0]);
-    }
-    wanted.for_ms = options->for_ms;
-    wanted.reason = request_text(options->reason);
-    return ask_command(options, &wanted.base, NULL);
-}
-
 static int run_choice(const struct options *options) {
     Noctua__ChoiceRequest wanted = NOCTUA__CHOICE_REQUEST__INIT;
     wanted.kind = (Noctua__ChoiceRequest__Kind)options->command->kind;
@@ -338,18 +318,19 @@ const struct client_command client_commands[] = {
      .kind = NOCTUA__MOVE_REQUEST__KIND__ADOPT},
     {"veto", "[SERVICE]", 0, 1, TAKES(OPTION_FOR, OPTION_REASON, OPTION_ALL), "let no move begin",
      .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__VETO},
-    {"unveto", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL), "end a veto",
+    {"unveto", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL, OPTION_YES), "end a veto",
      .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__VETO, .ends = true},
     {"pause", "[SERVICE]", 0, 1, TAKES(OPTION_FOR, OPTION_REASON, OPTION_ALL),
      "let no move begin; an open move starts no new step", .run = run_override,
      .kind = NOCTUA__OVERRIDE_REQUEST__KIND__PAUSE},
-    {"resume", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL), "end a pause",
+    {"resume", "[SERVICE]", 0, 1, TAKES(OPTION_REASON, OPTION_ALL, OPTION_YES), "end a pause",
      .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__PAUSE, .ends = true},
     {"maintenance", "REGION [SERVICE]", 1, 2, TAKES(OPTION_FOR, OPTION_REASON),
      "ignore a region's failures; move nothing there", .run = run_override,
      .kind = NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE},
-    {"unmaintenance", "REGION [SERVICE]", 1, 2, TAKES(OPTION_REASON), "end a region's maintenance",
-     .run = run_override, .kind = NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE, .ends = true},
+    {"unmaintenance", "REGION [SERVICE]", 1, 2, TAKES(OPTION_REASON, OPTION_YES),
+     "end a region's maintenance", .run = run_override,
+     .kind = NOCTUA__OVERRIDE_REQUEST__KIND__MAINTENANCE, .ends = true},
     {"approve", "[SERVICE]", 0, 1,
      TAKES(OPTION_TO, OPTION_EPOCH, OPTION_REASON, OPTION_FROM, OPTION_YES, OPTION_DRY_RUN),
      "approve the move or the undo that mode advise proposes", .run = run_approve,
@@ -376,6 +357,8 @@ const struct client_command client_commands[] = {
      "make another node the leader (the most up-to-date)", .run = run_transfer_leader},
     {"notify", "[SERVICE]", 0, 1, TAKES(OPTION_TEST),
      "send a test message to everybody who is told of moves", .run = run_notify},
+    {"alarm test", "[NODE]", 0, 1, TAKES(OPTION_FOR),
+     "have each node page, and resolve that after a minute", .run = run_alarm_test},
     {"selftest", "ZONE [DOMAIN]", 1, 2, TAKES(OPTION_YES, OPTION_DRY_RUN),
      "test a zone's fenced changes on temporary records", .run = run_selftest},
     {"spec validate", "FILE|DIR", 1, 1, NULL, "check a spec, offline", .run = run_spec_validate},

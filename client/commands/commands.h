@@ -257,9 +257,11 @@ int run_help(const struct options *options);
 int run_completion(const struct options *options);
 int run_reference(const struct options *options);
 int run_adopt_all(const struct options *options);
+int run_alarm_test(const struct options *options);
 int run_approve_from(const struct options *options);
 int run_backup(const struct options *options);
 int run_evacuate(const struct options *options);
+int run_override(const struct options *options);
 int run_plan_shell(const struct options *options);
 int run_selftest(const struct options *options);
 

@@ -17,8 +17,8 @@
 /* `prepare-stop` declares a node safe to stop only after it has found no obstacle for this long.
  * Each node sends the leader a report every second, and a voter whose last report is 2 s old is an
  * obstacle. So after STEADY_MS without an obstacle, every other voter must have sent a report since
- * `prepare-stop` began. */
-#define STEADY_MS 3000
+ * `prepare-stop` began. A node also needs up to 3 s to report that its new files are bad. */
+#define STEADY_MS 3500
 /* To tell whether a node has caught up, its reported log index is compared with the index that the
  * leader had this many polls ago. The leader's current index would be too strict, because the
  * node's last report may be 2 s old. */
@@ -155,7 +155,11 @@ static int wait_until_safe(struct stop_wait *wait) {
             continue;
         }
         safe_since_ms = 0;
-        if (found.cause == STOP_NO_SUCH_NODE || found.cause == STOP_TOO_FEW_NODES) {
+        /* A node needs a moment to report that its files have just been corrected. */
+        if (found.cause == STOP_CANNOT_START && now_ms - began_ms < STEADY_MS) {
+            continue;
+        }
+        if (found.cause <= STOP_CANNOT_START) {
             return complain_with(found.cause == STOP_NO_SUCH_NODE ? EXIT_USAGE : EXIT_REFUSED, "%s",
                                  found.words);
         }

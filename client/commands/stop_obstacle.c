@@ -32,9 +32,9 @@ static bool votes(const json_t *row) {
     return !has(row, "role", "joining") && !has(row, "role", "not added");
 }
 
-/* Checks for the reasons not to stop `node` that waiting can't remove: the node is unknown, or the
- * group has too few voters. `rows` is the leader's list of nodes, and `own` is the entry of `node`
- * in that list, or NULL. */
+/* Checks for the reasons not to stop `node` that waiting can't remove: the node is unknown or
+ * couldn't start again, or the group has too few voters. `rows` is the leader's list of nodes, and
+ * `own` is the entry of `node` in that list, or NULL. */
 static struct stop_obstacle check_group(const json_t *rows, const json_t *own, const char *node) {
     const char *names[NODE_MAX];
     uint32_t voters = 0;
@@ -53,6 +53,10 @@ static struct stop_obstacle check_group(const json_t *rows, const json_t *own, c
                         "the group has no quorum without %s, because it has fewer than three "
                         "voting nodes",
                         node);
+    }
+    if (!field_is_null(own, "start_obstacle")) {
+        return obstacle(STOP_CANNOT_START, node, "don't stop %s: %s", node,
+                        field_text(own, "start_obstacle"));
     }
     return none;
 }

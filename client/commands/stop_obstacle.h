@@ -17,9 +17,10 @@ struct stop_documents {
 
 enum stop_cause {
     STOP_SAFE,
-    /* The next two causes are permanent, so `prepare-stop` fails instead of waiting. */
+    /* The next three causes need a person, so `prepare-stop` fails instead of waiting. */
     STOP_NO_SUCH_NODE,
     STOP_TOO_FEW_NODES,
+    STOP_CANNOT_START,
 
     STOP_NO_LEADER,
     STOP_NODE_AWAY,

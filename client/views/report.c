@@ -132,12 +132,15 @@ static bool is_unverified(const json_t *outage) {
 }
 
 static const char *as_outage_ending(struct cell *cell) {
-    const char *doubt = is_unverified(cell->row) ? ", not verified" : "";
+    const char *doubt = field_true(cell->row, "false_alarm") ? ", not counted: public_url worked"
+                        : is_unverified(cell->row)           ? ", not verified"
+                                                             : "";
+    const char *start = field_true(cell->row, "began_unseen") ? ", may have begun earlier" : "";
     if (!text_equal(as_text(cell), "moved")) {
-        return cell_printf(cell, "%s%s", field_text(cell->row, cell->key), doubt);
+        return cell_printf(cell, "%s%s%s", field_text(cell->row, cell->key), doubt, start);
     }
-    return cell_printf(cell, "move %s to %s%s", EPOCH(cell->row), field_text(cell->row, "to"),
-                       doubt);
+    return cell_printf(cell, "move %s to %s%s%s", EPOCH(cell->row), field_text(cell->row, "to"),
+                       doubt, start);
 }
 
 static void say_unverified(const struct page *page, const json_t *outages) {
@@ -309,6 +312,9 @@ static void say_failure(const struct page *page, const json_t *outage) {
     say(page, "From %s, %s %s in %s.", TIME(outage, "began_at"), field_text(outage, "service"),
         text_equal(field_text(outage, "cause"), "errors") ? "failed too many requests" : "was down",
         field_text(outage, "region"));
+    if (field_true(outage, "began_unseen")) {
+        say(page, "No running node saw the outage begin, so it may have begun earlier.");
+    }
     if (!field_is_null(outage, "check")) {
         const char *number = strchr(code, ' '); /* as in "status 503" */
         say(page, "Its health check \"%s\" failed: %s%s.", field_text(outage, "check"),
@@ -381,12 +387,13 @@ static void say_objectives(const struct page *page, const json_t *document) {
     if (has_rto) {
         bool is_over = field_u64(outage, "lasted_ms") + field_u64(outage, "ttl_ms") >
                        field_u64(document, "rto_ms");
+        bool is_known = has_known_end(outage) && !field_true(outage, "began_unseen");
         say(page, "The RTO (the longest outage allowed, with DNS caches) is %s%s.",
             DURATION_TEXT(document, "rto_ms"),
-            is_over                  ? ", and it was missed"
-            : !has_known_end(outage) ? ". Whether this outage kept to it is not known"
-            : is_unverified(outage)  ? ", and it was met (not verified)"
-                                     : ", and it was met");
+            is_over                 ? ", and it was missed"
+            : !is_known             ? ". Whether this outage kept to it is not known"
+            : is_unverified(outage) ? ", and it was met (not verified)"
+                                    : ", and it was met");
     }
     if (has_rpo) {
         bool is_over = field_u64(move, "lost_ms") > field_u64(document, "rpo_ms");

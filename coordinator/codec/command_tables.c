@@ -103,6 +103,7 @@ static DEFINE_TABLE(opinion_command_table, struct command_opinion, opinion_comma
     ROW_ENUM(struct command_opinion, errors, OPINION_ERRORS_COUNT),
     ROW_BOOL(struct command_opinion, is_better),
     ROW_ANY(struct command_opinion, failing_ms),
+    ROW_BOOL(struct command_opinion, began_unseen),
 );
 
 static DEFINE_TABLE(expire_table, struct command_expire, expire_command,
@@ -295,6 +296,7 @@ DEFINE_TABLE(outage_notes_table, struct outage_notes, outage_notes,
     ROW_TEXT(struct outage_notes, held_error),
     ROW_TIME(struct outage_notes, held_ms),
     ROW_TEXT(struct outage_notes, unserved),
+    ROW_ENUM(struct outage_notes, url, OUTAGE_URL_COUNT),
 );
 
 static DEFINE_TABLE(outage_command_table, struct command_outage, outage_command,

@@ -73,6 +73,10 @@ DEFINE_TABLE(report_head_table, struct report, report_head,
     ROW_TEXT(struct report, certificate_trouble),
     ROW_BOOL(struct report, has_other_members),
     ROW_PLACES_NUMBERS(struct report, login_faults, UINT8_MAX),
+    ROW_TEXT(struct report, expiring),
+    ROW_BOOL(struct report, has_refused_files),
+    ROW_BOOL(struct report, has_broken_config),
+    ROW_BOOL(struct report, has_older_crl),
 );
 
 DEFINE_TABLE(report_window_table, struct report_window, observed_window,
@@ -107,6 +111,7 @@ DEFINE_TABLE(report_opinion_table, struct report_opinion, observed_opinion,
     ROW_NUMBER(struct report_opinion, errors_percent, 100),
     ROW_NUMBER(struct report_opinion, errors_day_percent, 100),
     ROW_PLACES(struct report_opinion, public_url, url_finding_table),
+    ROW_BOOL(struct report_opinion, began_unseen),
 );
 
 static DEFINE_TABLE(mongo_optime_table, struct mongo_optime, mongo_optime,

@@ -63,8 +63,8 @@ const struct client *state_find_client(const struct state *state, const uint8_t 
     return NULL;
 }
 
-static bool override_applies(const struct state *state, const struct override *held,
-                             enum override_kind kind, const char *service, const char *region) {
+bool override_applies(const struct state *state, const struct override *held,
+                      enum override_kind kind, const char *service, const char *region) {
     bool over = held->until_ms != 0 && state->time_ms >= held->until_ms;
     bool covers_service =
         held->service[0] == '\0' || (service != NULL && text_equal(held->service, service));

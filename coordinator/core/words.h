@@ -36,6 +36,7 @@
 #define WORDS_REPAIR_WITHDRAWN "the conditions of an automatic repair no longer hold"
 #define WORDS_ERRORS "too many probes fail"
 #define WORDS_ERRORS_NOW "it answers, but too many probes fail: the window starts anew"
+#define WORDS_WORSE "the outage has become worse since the rejection: the window starts anew"
 #define WORDS_ERRORS_OVER "too few regions see its errors, or no region is clearly better"
 #define WORDS_BEFORE_SWITCH "before_switch"
 #define WORDS_AFTER "after"

@@ -5,9 +5,14 @@
  * `noctuactl init`).
  *
  * A starting node doesn't make this comparison, because a person may replace the CA while the node
- * is stopped. */
+ * is stopped.
+ *
+ * The file's last line describes the newest revocation list that the node has used with these CAs.
+ * So the node notices if it is started or reloaded with an older list. */
 #include "main/node.h"
 
+#include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/checksum.h"
@@ -19,16 +24,50 @@
 
 #define FILE_NAME "authorities"
 #define FILE_MAX_BYTES 4096
+#define CRL_WORD "crl "
 
-void node_note_authorities(const char *data, const struct tls_identity *identity) {
+/* Returns zeros if the file can't be read, or names a CA that `authorities` lacks. */
+static struct tls_crl_age read_newest_crl(const char *data, const char *authorities) {
+    struct tls_crl_age newest = {0};
+    struct error unused;
+    char path[PATH_MAX];
+    char *noted = NULL;
+    size_t size_bytes = 0;
+    if (directory_path(data, FILE_NAME, path, &unused) != ERROR_OK ||
+        file_read(path, FILE_MAX_BYTES, &noted, &size_bytes, &unused) != ERROR_OK) {
+        return newest;
+    }
+    size_t text_bytes = size_bytes;
+    char *rest = checksum_strip(noted, &text_bytes) ? noted : NULL;
+    char *line = strsep(&rest, "\n");
+    while (line != NULL && strstr(authorities, line) != NULL) {
+        line = strsep(&rest, "\n");
+    }
+    if (line != NULL && text_starts_with(line, CRL_WORD)) {
+        newest.issued_ms = strtoull(line + strlen(CRL_WORD), &line, 10);
+        newest.revoked_count = strtoull(line, NULL, 10);
+    }
+    file_forget(noted, size_bytes);
+    return newest;
+}
+
+bool node_note_authorities(const char *data, const struct tls_identity *identity) {
     struct buffer text = {0};
     struct error error = {ERROR_NO_MEMORY, "no memory to note the CAs"};
-    if (!buffer_append_text(&text, tls_identity_authorities(identity)) || !checksum_append(&text) ||
+    const char *authorities = tls_identity_authorities(identity);
+    struct tls_crl_age crl = tls_identity_crl_age(identity);
+    if (tls_crl_goes_back(read_newest_crl(data, authorities), crl)) {
+        return false;
+    }
+    if (!buffer_append_format(&text, "%s" CRL_WORD "%" PRIu64 " %" PRIu64 "\n", authorities,
+                              crl.issued_ms, crl.revoked_count) ||
+        !checksum_append(&text) ||
         directory_write(data, FILE_NAME, 0600, DIRECTORY_OWN_GROUP, text.data, text.size_bytes,
                         &error) != ERROR_OK) {
         LOG_EVENT(FILE_NOT_WRITTEN, LOG_TEXT("why", error.message));
     }
     buffer_finish(&text);
+    return true;
 }
 
 /* Returns whether any line of `noted` also occurs in `lines`. Splits `noted` in place. */

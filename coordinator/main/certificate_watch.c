@@ -7,11 +7,15 @@
  * identity, and reports the cause.
  *
  * The same thread records the CAs of each identity (the loaded certificates and key) in the data
- * directory (authorities.c). */
+ * directory (authorities.c). It also parses the configuration file after each change, so that
+ * people learn of a mistake before they restart the node. */
 #include "main/node.h"
 
 #include <assert.h>
+#include <stdlib.h>
+#include <sys/stat.h>
 
+#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 
@@ -31,7 +35,29 @@ struct certificate_watch {
     struct tls_identity *loaded; /* set if `result` is FILES_LOADED */
     struct error error;          /* set if `result` is FILES_REFUSED */
     struct tls_identity *noted;  /* a reference to the last identity whose CAs were saved */
+    struct timespec config_time; /* when the configuration file that was last parsed had changed */
+    bool has_broken_config, has_older_crl;
 };
+
+static void look_at_config(struct certificate_watch *watch) {
+    const char *path = watch->node->config_path;
+    struct stat status;
+    if (stat(path, &status) != 0) {
+        watch->has_broken_config = true;
+        return;
+    }
+    bool has_changed = status.st_ctim.tv_sec != watch->config_time.tv_sec ||
+                       status.st_ctim.tv_nsec != watch->config_time.tv_nsec;
+    /* A pipe can be read only once. */
+    if (S_ISREG(status.st_mode) && (has_changed || watch->has_broken_config)) {
+        struct node_config *config = allocate_zeroed(sizeof *config);
+        struct spec_findings *findings = allocate_zeroed(sizeof *findings);
+        watch->config_time = status.st_ctim;
+        watch->has_broken_config = config_read_file(path, config, findings) != ERROR_OK;
+        free(findings);
+        free(config);
+    }
+}
 
 /* Checks whether the certificate files have changed, and loads them once two calls in a row have
  * found them the same. Runs on a thread of libuv's pool, so it may read only those keys of the
@@ -43,8 +69,9 @@ static void look(uv_work_t *work) {
     if (watch->noted != watch->running) {
         tls_identity_unref(watch->noted);
         watch->noted = tls_identity_ref(watch->running);
-        node_note_authorities(config->data, watch->noted);
+        watch->has_older_crl = !node_note_authorities(config->data, watch->noted);
     }
+    look_at_config(watch);
     watch->stamp = tls_directory_stamp(config->tls, TLS_KIND_NODE);
     if (watch->stamp == tls_identity_stamp(watch->running)) {
         watch->result = FILES_IN_USE;
@@ -79,6 +106,14 @@ static void set_trouble(struct noctuad *node, const char *trouble) {
 
 static void take_result(struct certificate_watch *watch) {
     struct noctuad *node = watch->node;
+    if (watch->has_older_crl && !node->has_older_crl) {
+        LOG_EVENT(OLDER_CRL, LOG_TEXT("directory", node->config.tls));
+    }
+    node->has_older_crl = watch->has_older_crl;
+    node->has_broken_config = watch->has_broken_config;
+    if (watch->result != FILES_CHANGING) {
+        node->has_refused_files = watch->result == FILES_REFUSED;
+    }
     if (watch->result == FILES_LOADED) {
         node_use_identity(node, tls_identity_ref(watch->loaded));
         int64_t days = tls_identity_days_left(node->identity, clock_wall_ms(node->clock));

@@ -66,7 +66,9 @@ static void propose_news(struct poller *poller) {
 
 static void forget_outages(struct poller *poller) {
     struct outage_watch *watch = (struct outage_watch *)poller;
-    memset(watch->memories, 0, sizeof watch->memories);
+    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
+        watch->memories[s] = (struct outage_memory){.url = watch->memories[s].url};
+    }
 }
 
 static void hurry_during_outage(struct poller *poller) {

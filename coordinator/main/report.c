@@ -87,6 +87,12 @@ static void report_own_troubles(const struct noctuad *node, struct report *repor
     report->certificate_days = days < 0 ? 0 : (uint32_t)days;
     (void)TEXT_COPY(report->certificate_trouble,
                     level_has(level, FEATURE_REPORTED_CAUSES) ? node->certificate_trouble : "");
+    if (level_has(level, FEATURE_REPORTED_FILES)) {
+        (void)TEXT_COPY(report->expiring, tls_identity_expiring(node->identity));
+        report->has_refused_files = node->has_refused_files;
+        report->has_broken_config = node->has_broken_config;
+        report->has_older_crl = node->has_older_crl;
+    }
     (void)TEXT_COPY(report->unread_secret,
                     level_has(level, FEATURE_UNREAD_SECRETS) ? node->alarms.unread_secret : "");
     report->unwritable_latches =

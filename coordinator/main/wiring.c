@@ -114,6 +114,12 @@ static bool operator_try_messages(void *context, const char *service, operator_t
     return messages_send_test(&node->messages, service, callback, callback_context);
 }
 
+static uint32_t operator_test_alarm(void *context, const char *actor, uint64_t for_ms,
+                                    struct receiver_answer answers[ALARM_ANSWER_MAX]) {
+    struct noctuad *node = context;
+    return alarms_test(&node->alarms, actor, for_ms, answers);
+}
+
 static void operator_read_output(void *context, const struct run *run, uint32_t step,
                                  uint32_t retries, operator_output_cb callback,
                                  void *callback_context) {
@@ -513,6 +519,7 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
                   .change = operator_change,
                   .pass = operator_pass,
                   .try_messages = operator_try_messages,
+                  .test_alarm = operator_test_alarm,
                   .look_at_latch = node_read_latch,
                   .survey_names = node_survey_names,
                   .find_whereabouts = operator_find_whereabouts,

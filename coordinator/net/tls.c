@@ -31,7 +31,10 @@ struct tls_identity {
     SSL_CTX *context;
     X509_STORE *store; /* owned by `context` */
     struct tls_peer self;
-    int64_t crl_end_ms; /* when the revocation list expires; INT64_MAX if there is none */
+    /* What expires first, of the certificate, its CAs and the revocation list, and when. */
+    const char *expiring;
+    int64_t end_ms;
+    struct tls_crl_age crl;
     uint64_t stamp;
     bool has_crl, hides_another;
     char authorities[AUTHORITIES_MAX * (2 * SHA256_DIGEST_LENGTH + 1) + 1];
@@ -56,6 +59,23 @@ static void ignore_broken_pipes(void) {
 
 static const char *file_name(const char *path) {
     return strrchr(path, '/') + 1;
+}
+
+static void note_end(struct tls_identity *identity, const char *what, const ASN1_TIME *end) {
+    if (tls_time_ms(end) <= identity->end_ms) {
+        identity->end_ms = tls_time_ms(end);
+        identity->expiring = what;
+    }
+}
+
+static void note_crl(struct tls_identity *identity, X509_CRL *crl) {
+    int64_t issued_ms = tls_time_ms(X509_CRL_get0_lastUpdate(crl));
+    int revoked = sk_X509_REVOKED_num(X509_CRL_get_REVOKED(crl));
+    note_end(identity, "revocation list", X509_CRL_get0_nextUpdate(crl));
+    identity->crl.revoked_count += revoked > 0 ? (uint64_t)revoked : 0;
+    if (issued_ms > (int64_t)identity->crl.issued_ms) {
+        identity->crl.issued_ms = (uint64_t)issued_ms;
+    }
 }
 
 static bool note_authority(struct tls_identity *identity, const X509 *certificate) {
@@ -114,7 +134,6 @@ static enum error_code load_crl(struct tls_identity *identity, const struct tls_
     unsigned count = 0;
     X509_CRL *crl;
     while (code == ERROR_OK && (crl = PEM_read_bio_X509_CRL(bio, NULL, NULL, NULL))) {
-        int64_t end_ms = tls_time_ms(X509_CRL_get0_nextUpdate(crl));
         if (++count > AUTHORITIES_MAX || !crl_is_ours(identity, crl)) {
             code = error_set(error, ERROR_INVALID, "%s: not signed by a CA in %s", path,
                              file_name(files->ca));
@@ -125,9 +144,7 @@ static enum error_code load_crl(struct tls_identity *identity, const struct tls_
         } else if (X509_STORE_add_crl(identity->store, crl) != 1) {
             code = error_set(error, ERROR_INVALID, "%s can't be used", path);
         }
-        if (end_ms < identity->crl_end_ms) {
-            identity->crl_end_ms = end_ms;
-        }
+        note_crl(identity, crl);
         X509_CRL_free(crl);
     }
     if (code == ERROR_OK) {
@@ -209,6 +226,25 @@ enum error_code tls_identity_verify(struct tls_identity *identity, X509 *certifi
     return end_errors(code, error);
 }
 
+/* Notes the end of each certificate from `leaf` up to its root. Other CAs in the files don't count,
+ * because an old CA may stay there after it was replaced. If a CA ends together with `leaf`, the CA
+ * is named, because a renewed leaf would last no longer. */
+static enum error_code note_chain(struct tls_identity *identity, X509 *leaf, struct error *error) {
+    STACK_OF(X509) *sent = NULL;
+    SSL_CTX_get0_chain_certs(identity->context, &sent);
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    bool is_built = check != NULL && X509_STORE_CTX_init(check, identity->store, leaf, sent) == 1 &&
+                    X509_verify_cert(check) == 1;
+    STACK_OF(X509) *chain = is_built ? X509_STORE_CTX_get0_chain(check) : NULL;
+    for (int i = 0; i < sk_X509_num(chain); i++) {
+        note_end(identity, i == 0 ? "certificate" : "CA's certificate",
+                 X509_get0_notAfter(sk_X509_value(chain, i)));
+    }
+    X509_STORE_CTX_free(check);
+    return is_built ? ERROR_OK
+                    : error_set(error, ERROR_NO_MEMORY, "no memory for TLS certificates");
+}
+
 static enum error_code load_certificate(struct tls_identity *identity, const char *path,
                                         struct error *error) {
     STACK_OF(X509) *chain = NULL;
@@ -230,7 +266,7 @@ static enum error_code load_certificate(struct tls_identity *identity, const cha
     if (code == ERROR_OK && (code = tls_identity_verify(identity, leaf, error)) != ERROR_OK) {
         error_prefix(error, "%s", path);
     }
-    return code;
+    return code == ERROR_OK ? note_chain(identity, leaf, error) : code;
 }
 
 static int on_verify(int preverified, X509_STORE_CTX *store_context) {
@@ -293,7 +329,7 @@ enum error_code tls_identity_load(const char *directory, enum tls_kind kind, con
     ignore_broken_pipes();
     struct tls_identity *identity = allocate_zeroed(sizeof *identity);
     atomic_init(&identity->references, 1);
-    identity->crl_end_ms = INT64_MAX;
+    identity->end_ms = INT64_MAX;
     identity->stamp = tls_directory_stamp(directory, kind);
     enum error_code code = ERROR_OK;
     if (tls_files_choose(directory, kind, &files, error) != ERROR_OK ||
@@ -355,6 +391,17 @@ const char *tls_identity_authorities(const struct tls_identity *identity) {
     return identity->authorities;
 }
 
+struct tls_crl_age tls_identity_crl_age(const struct tls_identity *identity) {
+    return identity->crl;
+}
+
+bool tls_crl_goes_back(struct tls_crl_age from, struct tls_crl_age to) {
+    /* A list's date has whole seconds, so two lists may have the same date. */
+    return from.revoked_count > 0 &&
+           (to.issued_ms < from.issued_ms ||
+            (to.issued_ms == from.issued_ms && to.revoked_count < from.revoked_count));
+}
+
 static bool trusts(struct tls_identity *identity, struct tls_identity *other) {
     struct error unused;
     enum error_code code =
@@ -377,15 +424,21 @@ enum error_code tls_identity_check_successor(struct tls_identity *running,
         return error_set(error, ERROR_DENIED,
                          "crl.pem is missing, so revoked certificates would work again");
     }
+    if (tls_crl_goes_back(running->crl, next->crl)) {
+        return error_set(error, ERROR_DENIED,
+                         "crl.pem is older than the list in use, so revoked certificates would "
+                         "work again");
+    }
     return ERROR_OK;
 }
 
 int64_t tls_identity_days_left(const struct tls_identity *identity, uint64_t wall_ms) {
-    int64_t end_ms = identity->self.not_after_ms < identity->crl_end_ms
-                         ? identity->self.not_after_ms
-                         : identity->crl_end_ms;
-    int64_t left_ms = end_ms - (int64_t)wall_ms;
+    int64_t left_ms = identity->end_ms - (int64_t)wall_ms;
     return left_ms / DAY_MS - (left_ms < 0 && left_ms % DAY_MS != 0);
+}
+
+const char *tls_identity_expiring(const struct tls_identity *identity) {
+    return identity->expiring;
 }
 
 SSL *tls_session_create(struct tls_identity *identity, bool server, struct tls_check *check) {

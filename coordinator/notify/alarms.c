@@ -102,6 +102,7 @@ static void note_concern(void *context, const struct concern *concern) {
         .page_after_ms = concern->page_after_ms,
         .told_once = concern->told_once,
         .news = concern->news,
+        .announces = concern->announces,
         .line = line,
     };
     incidents_note(&round->alarms->incidents, &cause, round->facts->now_ms);
@@ -135,6 +136,9 @@ static bool is_incident_over(void *context, const struct incident_key *key) {
     const struct alarm_round *round = context;
     const struct facts *facts = round->facts;
     uint64_t running_ms = facts->now_ms - round->alarms->incidents.began_ms;
+    if (key->alarm == ALARM_TEST) {
+        return facts->now_ms >= round->alarms->test_end_ms;
+    }
     if (alarm_judge(key->alarm) == ALARM_BY_ONE) {
         return concerns_can_tell(facts, key->alarm, NONE_INDEX);
     }
@@ -224,6 +228,32 @@ void alarms_judge(struct alarms *alarms, const struct facts *facts) {
     pager_send(alarms->pager);
     incident_memory_save_and_share(alarms, facts);
     pager_set_well(alarms->pager, facts->caught_up && has_quorum(facts) && !facts->state->halted);
+}
+
+uint32_t alarms_test(struct alarms *alarms, const char *actor, uint64_t for_ms,
+                     struct receiver_answer answers[ALARM_ANSWER_MAX]) {
+    _Static_assert(ALARM_ANSWER_MAX == INCIDENT_RECEIVER_COUNT + 1, "one more for a secret");
+    const struct incident_key key = {ALARM_TEST, ""};
+    if (for_ms != 0) {
+        char detail[PAGER_DETAIL_SIZE] = "", time[TEXT_DURATION_SIZE];
+        (void)TEXT_APPEND(detail, "%s tests the pager. The alarm resolves itself after %s", actor,
+                          text_from_duration_ms(for_ms, time));
+        alarms->test_end_ms = clock_boottime_ms(alarms->clock) + for_ms;
+        pager_begin_again(alarms->pager, &key, detail);
+        pager_send(alarms->pager);
+    }
+    struct pager_answer got[INCIDENT_RECEIVER_COUNT];
+    uint32_t count = pager_answers(alarms->pager, &key, got);
+    for (uint32_t i = 0; i < count; i++) {
+        answers[i] = (struct receiver_answer){.kind = got[i].receiver, .is_good = got[i].is_good};
+        (void)TEXT_APPEND(answers[i].words, "%s", text_clean(got[i].words));
+    }
+    if (text_starts_with(alarms->unread_secret, "alarm.")) {
+        answers[count++] = (struct receiver_answer){
+            .kind = alarms->unread_secret,
+            .words = "its secret can't be used: `noctuad --check-config` there says why"};
+    }
+    return count;
 }
 
 void alarms_fill_facts(const struct alarms *alarms, struct facts *facts) {

@@ -36,7 +36,7 @@ struct watch {
     enum watch_phase phase;
     char region[NAME_SIZE];
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
-    bool is_crowded;
+    bool is_crowded, announces;
     bool told_once; /* as in the cause that was noted last */
     /* This alarm is the only page of an outage that a person has decided about. */
     bool is_only_page;
@@ -139,7 +139,7 @@ static struct outage_memory *note_outage(struct incidents *incidents,
     bool is_inherited = outage->since_ms == now_ms &&
                         now_ms - incidents->began_ms < JUST_STARTED_MS &&
                         !is_page_owed(incidents, cause);
-    /* The alarm `errors` pages in place of `suspect`, so it counts as the outage's page. */
+    /* The alarm `errors` pages before `suspect`, so it counts as the outage's page. */
     const struct watch *errors = find_watch(incidents, ALARM_ERRORS, cause->service);
     if (cause->told_once && (is_inherited || (errors != NULL && errors->phase != WATCH_WAITS))) {
         outage->was_paged = true;
@@ -188,6 +188,7 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
     }
     watch->due_ms = watch->due_ms == 0 ? now_ms : watch->due_ms;
     watch->is_crowded = cause->is_crowded;
+    watch->announces = cause->announces;
     (void)TEXT_COPY(watch->region, cause->region);
     (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
 }
@@ -245,6 +246,7 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
     struct watch *watch;
     uint32_t count = crowd->grouped_count + crowd->waiting_count;
     uint32_t named_count = 0;
+    bool announces = false;
     buffer_init(&names, 0);
     (void)TEXT_APPEND(detail, "%s, %u services:", crowd->region, count);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
@@ -255,6 +257,7 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
         if (pager_known(incidents->pager, &watch->key) == INCIDENT_UNTOLD) {
             pager_end(incidents->pager, &watch->key);
         }
+        announces = announces || watch->announces;
         watch->phase = WATCH_GROUPED;
         watch->grouped_ms = crowd->grouped_count > 0 ? crowd->grouped_ms : now_ms;
         buffer_append_format(&names, "%s%s", names.size_bytes == 0 ? "" : " ", watch->key.subject);
@@ -265,7 +268,13 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
     if (named_count < count) {
         (void)TEXT_APPEND(detail, " and %u more", count - named_count);
     }
-    (void)TEXT_APPEND(detail, "; %s", ADVICE(status));
+    if (announces) {
+        /* A veto of all services would also block the failovers out of other regions. */
+        (void)TEXT_APPEND(detail, ". Automatic moves are about to begin. To stop them: %s",
+                          ADVICE(maintenance, crowd->region));
+    } else {
+        (void)TEXT_APPEND(detail, "; %s", ADVICE(status));
+    }
     pager_begin(incidents->pager, &crowd->key, detail, names.failed ? NULL : names.data);
     buffer_finish(&names);
 }

@@ -35,6 +35,7 @@ struct delivery {
     uint32_t sent_edition;
     uint64_t next_ms;
     uint32_t delay_ms;
+    struct pager_answer answer;
 };
 
 struct page {
@@ -194,9 +195,19 @@ static const char *refusal_cause(long status) {
     }
 }
 
-static void log_answer(const struct delivery *delivery, const struct http_response *response,
-                       enum delivery_result result, const char *unproven) {
+static void note_answer(struct delivery *delivery, const struct http_response *response,
+                        enum delivery_result result, const char *unproven) {
     const struct incident_key *key = &delivery->page->incident.key;
+    const char *why = result == DELIVERY_DONE            ? "accepted"
+                      : response->error.code != ERROR_OK ? response->error.message
+                      : unproven != NULL                 ? unproven
+                      : result == DELIVERY_REFUSED       ? refusal_cause(response->status)
+                                                         : "answered with an error";
+    delivery->answer = (struct pager_answer){.is_good = result == DELIVERY_DONE};
+    (void)TEXT_APPEND(delivery->answer.words, "%s", why);
+    if (response->status != 0) {
+        (void)TEXT_APPEND(delivery->answer.words, " (status %ld)", (long)response->status);
+    }
     if (result == DELIVERY_DONE) {
         LOG_EVENT(ALARM_SENT, LOG_TEXT("alarm", alarm_word(key->alarm)),
                   LOG_TEXT("service", key->subject), LOG_TEXT("action", action_of(delivery)),
@@ -205,11 +216,7 @@ static void log_answer(const struct delivery *delivery, const struct http_respon
     }
     LOG_EVENT(ALARM_NOT_SENT, LOG_TEXT("alarm", alarm_word(key->alarm)),
               LOG_TEXT("service", key->subject), LOG_TEXT("to", receiver_words[delivery->receiver]),
-              LOG_U64("status", (uint64_t)response->status),
-              LOG_TEXT("why", response->error.code != ERROR_OK ? response->error.message
-                              : unproven != NULL               ? unproven
-                              : result == DELIVERY_REFUSED     ? refusal_cause(response->status)
-                                                               : "answered with an error"),
+              LOG_U64("status", (uint64_t)response->status), LOG_TEXT("why", why),
               LOG_U64("again_ms", delivery->delay_ms));
 }
 
@@ -237,7 +244,7 @@ static void on_answer(void *context, const struct http_response *response) {
                                                            : INCIDENT_MAYBE_TOLD;
         delivery->delay_ms = 0;
     }
-    log_answer(delivery, response, result, unproven);
+    note_answer(delivery, response, result, unproven);
 }
 
 static void send_if_due(struct delivery *delivery, uint64_t now_ms) {
@@ -264,6 +271,7 @@ static void tell_again(struct delivery *delivery) {
     enum incident_known *known = &delivery->page->incident.known[delivery->receiver];
     *known = *known == INCIDENT_TOLD ? INCIDENT_MAYBE_TOLD : *known;
     delivery->next_ms = 0;
+    delivery->answer = (struct pager_answer){0};
 }
 
 static bool is_told(const struct page *page) {
@@ -406,6 +414,19 @@ enum incident_known pager_known(const struct pager *pager, const struct incident
         most = page->incident.known[r] > most ? page->incident.known[r] : most;
     }
     return most;
+}
+
+uint32_t pager_answers(const struct pager *pager, const struct incident_key *key,
+                       struct pager_answer answers[INCIDENT_RECEIVER_COUNT]) {
+    const struct page *page = find_page(pager, key);
+    uint32_t count = 0;
+    for (enum incident_receiver r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        if (address_of(&pager->receivers, r)[0] != '\0') {
+            answers[count] = page == NULL ? (struct pager_answer){0} : page->deliveries[r].answer;
+            answers[count++].receiver = receiver_words[r];
+        }
+    }
+    return count;
 }
 
 void pager_each(const struct pager *pager,

@@ -2,6 +2,7 @@ operators_dep = declare_dependency(
   link_with: static_library(
     'operators',
     'adoption.c',
+    'alarm_test.c',
     'backup.c',
     'command.c',
     'declared.c',

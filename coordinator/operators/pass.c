@@ -147,6 +147,7 @@ void pass_sweep(struct operator_server *server) {
     for (struct operator_request *request = server->passed; request != NULL; request = next) {
         next = request->next_passed;
         bool deposed = request->message->body_case != NOCTUA__REQUEST__BODY_OUTPUT &&
+                       request->message->body_case != NOCTUA__REQUEST__BODY_ALARM_TEST &&
                        facts.leader_id != request->passed_to &&
                        now_ms - request->begun_ms >= DEPOSED_MS;
         if (deposed || request->client == NULL) {

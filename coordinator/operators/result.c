@@ -7,11 +7,13 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "config/control.h"
+#include "core/errors.h"
 #include "core/lease.h"
 #include "core/policy.h"
 #include "explain/concern.h"
 #include "explain/course.h"
 #include "explain/documents.h"
+#include "explain/held_move.h"
 #include "explain/outage.h"
 #include "explain/preview.h"
 #include "explain/words.h"
@@ -149,6 +151,30 @@ static void say_still_down(const struct facts *facts, uint32_t service, struct a
                       document_duration(for_ms, since));
 }
 
+/* Appends the moves that follow now that an override has ended. `only` is the override's service,
+ * or NONE_INDEX for all services. */
+static void say_released_moves(const struct facts *facts, uint32_t only, struct answer *answer) {
+    uint32_t count = 0;
+    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
+        struct held_move move;
+        char words[CONCERN_TEXT_SIZE] = "";
+        if ((only == NONE_INDEX || s == only) && held_move_find(facts, s, &move) &&
+            move.end_ms != UINT64_MAX && count++ == 0) {
+            char at[CLOCK_TEXT_SIZE];
+            if (move.end_ms != 0) {
+                concern_say(words, "is still held until %s, and then ",
+                            document_clock_or_date(facts, move.end_ms, at));
+            }
+            held_move_say(facts->state, &move, words);
+            (void)TEXT_APPEND(answer->message, ". %s %s", facts->state->services[s].name, words);
+        }
+    }
+    if (count > 1) {
+        (void)TEXT_APPEND(answer->message, ". %" PRIu32 " services will move in all: %s", count,
+                          ADVICE(status));
+    }
+}
+
 static void say_override(const struct facts *facts, const Noctua__OverrideRequest *request,
                          uint32_t service, uint64_t index, struct answer *answer) {
     static const char *const words[] = {"vetoed", "paused", "in maintenance"};
@@ -156,6 +182,7 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
     if (request->end || held == NULL) {
         answer_say(answer, "%s",
                    request->end ? "it is no longer in force" : "its time is over already");
+        say_released_moves(facts, service, answer);
         return;
     }
     char until[CLOCK_TEXT_SIZE] = "further notice";
@@ -289,9 +316,12 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
         }
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__REJECT:
-        answer_say(answer,
-                   "rejected: %s won't fail over by itself in this outage. Nothing was sent.",
-                   s->name);
+        answer_say(answer, "rejected: %s won't fail over by itself %s. Nothing was sent.", s->name,
+                   state_has(state, FEATURE_WORSE_OUTAGES) &&
+                           !errors_became_death(state, service) &&
+                           errors_are_the_reason(state, service)
+                       ? "because of these errors. If the region dies, a new countdown begins"
+                       : "in this outage");
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__CANCEL:
         say_cancelled(s, answer);

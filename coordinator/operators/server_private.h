@@ -224,6 +224,10 @@ void operator_member_begin(struct operator_request *request, const struct facts 
 /* A request for a program's output needs no leader, so this handler runs on any node. */
 void operator_output_begin(struct operator_request *request);
 
+/* --- alarm_test.c --- */
+
+void operator_alarm_test_begin(struct operator_request *request);
+
 /* adoption.c */
 /* Chooses the region in which a service is adopted after a recovery, or checks the region `*to` if
  * the request names one. `skip` has the gates that the request skips. */

@@ -225,6 +225,8 @@ static void dispatch(struct operator_request *request) {
                      ADVICE(pki_issue_user));
     } else if (message->body_case == NOCTUA__REQUEST__BODY_OUTPUT) {
         operator_output_begin(request);
+    } else if (message->body_case == NOCTUA__REQUEST__BODY_ALARM_TEST) {
+        operator_alarm_test_begin(request);
     } else if (request_only_asks(message)) {
         query_begin(request);
     } else if (!has_identity(message)) {

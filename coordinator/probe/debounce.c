@@ -202,6 +202,7 @@ static void name_worst(struct probe_opinion *opinion, const struct probe_opinion
                                                                : check->debounce->last.code;
     opinion->worst_http_status = check->debounce->last_fail_http_status;
     opinion->failing_since_ms = check->debounce->failing_since_ms;
+    opinion->has_never_passed = check->debounce->ok_count == 0;
 }
 
 static bool has_worse_share(const struct probe_share *a, const struct probe_share *b) {

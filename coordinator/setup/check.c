@@ -210,10 +210,8 @@ static int check_identity(struct noctuad *node, const char *user) {
     }
     int64_t days = tls_identity_days_left(node->identity, clock_wall_ms(node->clock));
     if (days < CERTIFICATE_WARNING_DAYS) {
-        (void)fprintf(stderr,
-                      "%s: warning: tls: the certificate or the revocation list ends in "
-                      "%lld days: renew it\n",
-                      node->config_path, (long long)days);
+        (void)fprintf(stderr, "%s: warning: tls: the %s ends in %lld days: renew it\n",
+                      node->config_path, tls_identity_expiring(node->identity), (long long)days);
     }
     return EXIT_SUCCESS;
 }

@@ -142,6 +142,9 @@ void standing_note_move(struct state *state, uint32_t service);
 /* Called at each TICK entry, to update the standings that change with time, such as from failing to
  * dead. `clocks_ms` is the time that the clocks of a majority of the nodes have reached. */
 void standing_note_time(struct state *state, uint32_t service, uint64_t clocks_ms);
+/* Records that the service's outage has become worse than what people have answered so far. That
+ * ends a rejection, and a new confirm window then announces the move again. */
+void outage_note_worse(struct apply *a, uint32_t service);
 
 /* Returns true if the step may have made a database in the destination writable, or may still do
  * so. That can happen in three ways. A request to promote a member, or a forced reconfiguration,

@@ -328,7 +328,8 @@ enum core_error apply_opinion(struct apply *a) {
         return CORE_MALFORMED;
     }
     if ((!state_has(state, FEATURE_ERRORS) && (c->errors != ERRORS_FEW || c->is_better)) ||
-        (!state_has(state, FEATURE_LEDGER) && c->failing_ms != 0)) {
+        (!state_has(state, FEATURE_LEDGER) && c->failing_ms != 0) ||
+        (!state_has(state, FEATURE_OUTAGE_DOUBTS) && c->began_unseen)) {
         return CORE_NOT_SUPPORTED;
     }
     struct node *node = &state->nodes[n];
@@ -391,6 +392,14 @@ static void date_ordered_moves(struct state *state) {
     }
 }
 
+void outage_note_worse(struct apply *a, uint32_t service) {
+    struct service *s = &a->state->services[service];
+    s->outage.worse_index = s->outage.began_wall_ms == 0 ? 0 : a->index;
+    if (s->suspect.open && s->suspect.rejected) {
+        unsuspect(a, service, WORDS_WORSE);
+    }
+}
+
 /* Applies a TICK entry, which carries the nodes' clocks. It advances committed time
  * (state->time_ms) to the latest time that the clocks of a majority of all configured nodes have
  * reached. Committed time never goes back, and a minority of wrong clocks can't move it in either
@@ -419,7 +428,11 @@ enum core_error apply_tick(struct apply *a) {
     }
     overrides_end_expired(a);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        bool was_dead = errors_became_death(state, s);
         standing_note_time(state, s, reached);
+        if (state_has(state, FEATURE_WORSE_OUTAGES) && !was_dead && errors_became_death(state, s)) {
+            outage_note_worse(a, s);
+        }
         if (!state->services[s].execution.is_ruled) {
             level4_end_if_due(a, s);
         }

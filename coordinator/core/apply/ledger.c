@@ -43,6 +43,7 @@ static void begin_outage(struct apply *a, uint32_t service, bool of_errors) {
     uint64_t earliest_ms = later_of(s->watched_wall_ms, last_outage_end_wall_ms(a->state, s->name));
     s->outage = (struct outage_record){
         .began_wall_ms = later_of(later_of(c->wall_ms, failing_ms) - failing_ms, earliest_ms),
+        .began_unseen = c->kind == COMMAND_OPINION && c->opinion.began_unseen,
         .of_errors = of_errors};
     (void)TEXT_COPY(s->outage.service, s->name);
     (void)TEXT_COPY(s->outage.region, region_name(a->state, s->active));
@@ -184,6 +185,7 @@ static void update_outage(struct apply *a, uint32_t service) {
 
 static void keep_notes(struct outage_record *outage, const struct outage_notes *news) {
     struct outage_notes *kept = &outage->notes;
+    kept->url = news->url != OUTAGE_URL_UNTRIED ? news->url : kept->url;
     if (news->check[0] != '\0') {
         memcpy(kept->check, news->check, sizeof kept->check);
         memcpy(kept->check_code, news->check_code, sizeof kept->check_code);
@@ -234,13 +236,14 @@ static uint64_t find_end_wall_ms(const struct command *command,
  * But no outage ends while the votes say that the active region can't serve users. */
 enum core_error apply_outage(struct apply *a) {
     const struct command_outage *c = &a->command->outage;
-    if (!state_has(a->state, FEATURE_SERVED_OUTAGES)) {
+    if (!state_has(a->state, FEATURE_SERVED_OUTAGES) ||
+        (!state_has(a->state, FEATURE_OUTAGE_DOUBTS) && c->notes.url != OUTAGE_URL_UNTRIED)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->service >= a->state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
-    if ((unsigned)c->proof >= OUTAGE_PROOF_COUNT) {
+    if ((unsigned)c->proof >= OUTAGE_PROOF_COUNT || (unsigned)c->notes.url >= OUTAGE_URL_COUNT) {
         return CORE_MALFORMED;
     }
     struct service *s = &a->state->services[c->service];
@@ -251,6 +254,9 @@ enum core_error apply_outage(struct apply *a) {
     }
     if (c->proof != OUTAGE_PROOF_NONE && !outage_awaits_users(outage)) {
         return CORE_CHANGED;
+    }
+    if (c->notes.url == OUTAGE_URL_FAILS && outage->notes.url > OUTAGE_URL_FAILS) {
+        outage_note_worse(a, c->service);
     }
     keep_notes(outage, &c->notes);
     if (c->proof != OUTAGE_PROOF_NONE) {

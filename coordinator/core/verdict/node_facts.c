@@ -88,6 +88,29 @@ static uint32_t failing_ms_of(const struct policy_round *r, uint32_t n,
     return is_recorded && ms <= UINT32_MAX ? (uint32_t)ms : 0;
 }
 
+/* Dates a failure that node `n` reports. A node that has started during the outage, for example to
+ * restore the quorum, doesn't know when the outage began. The time then comes from the nodes that
+ * saw the beginning. The shortest of their times counts, because a node with a broken network path
+ * may have seen failures for much longer. */
+static void date_failure(const struct policy_round *r, uint32_t n, struct command_opinion *c) {
+    const struct report_opinion *own = &r->input->reports[n]->opinions[c->service][c->region];
+    c->failing_ms = failing_ms_of(r, n, own);
+    c->began_unseen = own->began_unseen;
+    for (uint32_t other = 0; own->began_unseen && other < r->state->node_count; other++) {
+        const struct report *report = r->input->reports[other];
+        if (report == NULL || report->spec_index != c->spec_index ||
+            r->state->nodes[other].expired) {
+            continue;
+        }
+        const struct report_opinion *seen = &report->opinions[c->service][c->region];
+        uint32_t ms = seen->failing_ms == 0 ? 0 : failing_ms_of(r, other, seen);
+        if (ms != 0 && !seen->began_unseen && (c->began_unseen || ms < c->failing_ms)) {
+            c->failing_ms = ms;
+            c->began_unseen = false;
+        }
+    }
+}
+
 /* Proposes an OPINION entry for each service and region about which node `n` reports another
  * opinion than the committed one. Comparing a report with the node's previous report would not be
  * enough. An earlier OPINION entry may have been lost when a leader died, or an EXPIRE entry may
@@ -119,7 +142,7 @@ static void propose_opinions_of(struct policy_round *r, uint32_t n) {
                                                         .errors = reported->errors,
                                                         .is_better = reported->is_better,
                                                         .spec_index = report->spec_index};
-            command->opinion.failing_ms = failing_ms_of(r, n, reported);
+            date_failure(r, n, &command->opinion);
             proposed = true;
         }
     }

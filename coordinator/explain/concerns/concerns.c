@@ -47,6 +47,8 @@ static const struct row rows[] = {
         "Nodes hold different states, and the leader can't mend that. Nothing moves automatically.", NULL),
     ROW("AUTOMATION HALTED",   GROUP,    NOW,  RECOVERED,         recovered,         NULL,
         "Also shown after a recovery.", NULL),
+    ROW("MOVES SOON",          SERVICE,  NOW,  MOVE_SOON,         move_soon,         NULL,
+        "A veto, pause, maintenance or cooldown that holds a move ends within `confirm`.", NULL),
     ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           blocked,           NULL,
         "The active region is confirmed down, but a [gate](cli.md#gates) forbids the move.", NULL),
     ROW("DOWN",                SERVICE,  NOW,  DOWN,              down,              NULL,
@@ -119,8 +121,11 @@ static const struct row rows[] = {
     ROW("CLOCK WRONG",         GROUP,    NOW,  CLOCK_WRONG,       clock_wrong,       NULL,
         "One node's clock is more than 5 s off.", NULL),
     ROW("CERTIFICATE",         NODE,     NOW,  CERTIFICATE,       certificate,       NULL,
-        "A node's certificate or revocation list expires within 7 days. After that, the "
+        "A node's certificate, CA or revocation list expires within 7 days. After that, the "
         "node can't connect to the others.", NULL),
+    ROW("REVOCATION LIST",     NODE,     NOW,  NONE,              older_crl,         NULL,
+        "A node was started or reloaded without the newest list that it had.",
+        "Copy the newest `crl.pem` there."),
     ROW("STATE DAMAGED",       GROUP,    NOW,  STATE_DAMAGED,     state_damaged,     NULL,
         "A node's state [is damaged](../operate.md#damaged-data), or was within 5 minutes.", NULL),
     ROW("PAUSE FORGOTTEN",     OVERRIDE, NOW,  PAUSE_FORGOTTEN,   pause_forgotten,   NULL,
@@ -178,6 +183,9 @@ static const struct row rows[] = {
     ROW("certificate files",   NODE,     SOON, NONE,              certificate_files, NULL,
         "A node doesn't use its new files.",
         "[Correct them](../security.md#certificates)."),
+    ROW("configuration file",  NODE,     SOON, NONE,              broken_config,     NULL,
+        "A node would not start again.",
+        "Run `noctuad --check-config` there."),
 #undef ROW
 };
 /* clang-format on */
@@ -350,14 +358,19 @@ bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t ser
 void concern_line(const struct facts *facts, const struct concern *concern, char *line,
                   size_t size) {
     const char *name = service_name(facts, concern);
-    size_t command_bytes = concern->command[0] == '\0' ? 0 : strlen(concern->command) + 2;
-    bool has_command = command_bytes > 0 && command_bytes + strlen(name) < size;
-    (void)snprintf(line, size - (has_command ? command_bytes : 0), "%s%s%s", name,
-                   name[0] == '\0' ? "" : ": ", concern->text);
-    size_t used = strlen(text_clean(line));
-    if (has_command) {
-        (void)snprintf(line + used, size - used, "; %s", concern->command);
+    char end[2 * CONCERN_TEXT_SIZE] = "";
+    if (concern->may_move) {
+        (void)TEXT_APPEND(end, ". When that changes, it can move at any moment");
     }
+    if (concern->announces) {
+        (void)TEXT_APPEND(end, "%s", concern->sentence + concern->statement_length);
+    } else if (concern->command[0] != '\0') {
+        (void)TEXT_APPEND(end, "; %s", concern->command);
+    }
+    bool has_end = strlen(end) + strlen(name) < size;
+    (void)snprintf(line, size - (has_end ? strlen(end) : 0), "%s%s%s", name,
+                   name[0] == '\0' ? "" : ": ", concern->text);
+    (void)text_append(text_clean(line), size, "%s", has_end ? end : "");
 }
 
 const char *concern_level_text(enum concern_level level) {

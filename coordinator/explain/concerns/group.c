@@ -184,9 +184,11 @@ bool concern_certificate(const struct facts *facts, uint32_t node, struct concer
     if (!text_equal(name, facts->node)) {
         concern->alarm = ALARM_NONE;
     }
-    concern_say(concern->text, "of %s: %" PRIu32 " days left: renew it", name,
-                report->certificate_days);
-    concern_say(concern->sentence, "The certificate or revocation list of %s expires soon.", name);
+    const char *what =
+        report->expiring[0] != '\0' ? report->expiring : "certificate or revocation list";
+    concern_say(concern->text, "of %s: %" PRIu32 " days left: renew its %s", name,
+                report->certificate_days, what);
+    concern_say(concern->sentence, "The %s of %s expires soon.", what, name);
     return true;
 }
 
@@ -216,6 +218,31 @@ bool concern_certificate_files(const struct facts *facts, uint32_t node, struct 
     concern_say(concern->text, "of %s aren't in use: %s", name,
                 facts->for_http ? "its log says why" : report->certificate_trouble);
     concern_say(concern->sentence, "%s doesn't use its new certificate files.", name);
+    return true;
+}
+
+bool concern_older_crl(const struct facts *facts, uint32_t node, struct concern *concern) {
+    const char *name = facts->state->nodes[node].name;
+    const struct report *report = facts_node_report(facts, node);
+    /* The HTTP port has no login, and must not tell a revoked user which node lets them in. */
+    if (report == NULL || !report->has_older_crl || facts->for_http) {
+        return false;
+    }
+    concern_say(concern->text,
+                "of %s is missing, or older than before: copy the newest crl.pem there", name);
+    concern_say(concern->sentence, "Revoked certificates may work again on %s.", name);
+    return true;
+}
+
+bool concern_broken_config(const struct facts *facts, uint32_t node, struct concern *concern) {
+    const char *name = facts->state->nodes[node].name;
+    const struct report *report = facts_node_report(facts, node);
+    if (report == NULL || !report->has_broken_config) {
+        return false;
+    }
+    concern_say(concern->text, "of %s can't be used: `noctuad --check-config` there says why",
+                name);
+    concern_say(concern->sentence, "%s would not start again with its configuration file.", name);
     return true;
 }
 

@@ -14,6 +14,7 @@
 #include "explain/concerns.h"
 #include "explain/countdown.h"
 #include "explain/course.h"
+#include "explain/held_move.h"
 #include "explain/set_choices.h"
 #include "explain/words.h"
 #include "explain/outage.h"
@@ -29,6 +30,10 @@
 #define OVERDUE_AFTER_MS 55000
 /* How long the leader may take to decide on a move after the spec's `confirm` time has passed. */
 #define DECISION_MS 5000
+/* How long the first page of an outage waits to learn whether `public_url` works. */
+#define URL_KNOWN_MS 4000
+/* The page about a countdown waits for at most `confirm` divided by this number. */
+#define COUNTDOWN_PAGE_DIVISOR 4
 
 static const char *outage_service_name(const struct facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
@@ -54,6 +59,12 @@ static void begin_outage_texts(const struct facts *facts, const struct outage *o
     outage_say_evidence(facts, outage, concern->text);
     outage_say_down(facts, outage, concern->sentence);
     const struct service *s = &facts->state->services[outage->service];
+    if (outage_url_works(&s->outage) && !outage->is_alone && !outage->of_errors) {
+        concern_say(concern->text, ", but the public URL works");
+        concern_say(concern->sentence, " by its checks, but the public URL works");
+    }
+    /* An open page is sent again if errors turn into a death, or `public_url` stops working. */
+    concern->news = s->outage.worse_index + (s->outage.notes.url == OUTAGE_URL_UNKNOWN);
     uint32_t users = course_users_region(s);
     /* If the users are in a different region than the one that is down, say so. But say it only
      * during a move, or while the service is half-moved. At other times Noctua can't be sure where
@@ -99,6 +110,10 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
     if (!moves) {
         concern_advise(concern, outage->is_alone ? ADVICE(nodes) : ADVICE(explain, name));
     }
+    struct held_move held;
+    concern->may_move = held_move_find(facts, outage->service, &held) && !held.is_open &&
+                        held.hold_count == 0 &&
+                        facts->state->services[outage->service].suspect.open;
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
     concern_say(concern->sentence, ". %s does not move by itself: ", name);
     concern_end_sentence(concern, why,
@@ -124,6 +139,7 @@ static void say_what_comes_next(const struct facts *facts, const struct outage *
         concern_say(concern->sentence, ". %s %s, and serves all users in ", name, next);
         promise_say(&promise, concern->sentence);
         concern_offer(concern, "To stop it", ADVICE(veto, name));
+        concern->announces = true;
     } else {
         concern_advise(concern,
                        ADVICE(approve, name, document_region_name(facts->state, countdown->to)));
@@ -141,6 +157,11 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
     struct countdown countdown;
     if (countdown_of_outage(facts, outage, &countdown)) {
         say_what_comes_next(facts, outage, &countdown, concern);
+        /* The obstacle has just gone, as at the end of a veto. The leader is about to move the
+         * service or to ask for approval, and each of those has its own alarm. */
+        if (outage->stage == OUTAGE_BLOCKED && concern->page_after_ms == 0) {
+            concern->page_after_ms = 2 * DECISION_MS;
+        }
     } else {
         say_why_service_stays(facts, outage, concern);
     }
@@ -223,6 +244,24 @@ bool concern_approval(const struct facts *facts, uint32_t service, struct concer
     return outage_is_in_stage(facts, service, OUTAGE_ASKS, concern);
 }
 
+/* Returns how long the alarm `suspect` waits after a confirm window has opened. */
+static uint32_t find_suspect_delay_ms(const struct facts *facts, const struct outage *outage) {
+    const struct state *state = facts->state;
+    const struct spec_service *spec = &state->spec.services[outage->service];
+    uint32_t most_ms = (uint32_t)(spec->policy.confirm_ms / COUNTDOWN_PAGE_DIVISOR);
+    if (outage->of_errors || standing_of(state, outage->service, outage->region) == STANDING_DEAD) {
+        return 0;
+    }
+    /* In a region with errors, several probes often fail in a row by chance. Each time, a window
+     * opens for a few seconds. The alarm `errors` already pages about that region. */
+    if (errors_are_seen(state, outage->service, outage->region)) {
+        return most_ms;
+    }
+    bool awaits_url = spec_has_public_url(spec) &&
+                      state->services[outage->service].outage.notes.url == OUTAGE_URL_UNTRIED;
+    return !awaits_url ? 0 : most_ms < URL_KNOWN_MS ? most_ms : URL_KNOWN_MS;
+}
+
 /* Whether the active region is suspected. The concern lasts, and its alarm stays open, for as long
  * as the confirm window is open. */
 bool concern_suspect(const struct facts *facts, uint32_t service, struct concern *concern) {
@@ -232,12 +271,7 @@ bool concern_suspect(const struct facts *facts, uint32_t service, struct concern
         return false;
     }
     concern->hidden = outage.stage != OUTAGE_CONFIRMING || is_blocked_again(facts, service);
-    /* If a region fails a part of its probes, several probes will often fail in a row by chance.
-     * Each time, the region looks down and a confirm window opens. Don't raise an alarm for such a
-     * window, because the alarm `errors` already pages people about that region. */
-    if (!outage.of_errors && errors_are_seen(facts->state, service, outage.region)) {
-        concern->alarm = ALARM_NONE;
-    }
+    concern->page_after_ms = find_suspect_delay_ms(facts, &outage);
     concern_describe_outage(facts, &outage, concern);
     return true;
 }
@@ -248,5 +282,34 @@ bool concern_observed(const struct facts *facts, uint32_t service, struct concer
         return false;
     }
     concern_describe_outage(facts, &outage, concern);
+    return true;
+}
+
+/* Announces the move that follows when the last veto, pause, maintenance or cooldown ends. The
+ * concern has its own alarm, because the outage's alarms are resolved or long acknowledged by then.
+ */
+bool concern_move_soon(const struct facts *facts, uint32_t service, struct concern *concern) {
+    const struct state *state = facts->state;
+    const char *name = state->services[service].name;
+    struct held_move move;
+    char at[CLOCK_TEXT_SIZE], left[DURATION_TEXT_SIZE];
+    if (!held_move_find(facts, service, &move) || move.end_ms == 0 ||
+        move.end_ms > facts->wall_ms + state->spec.services[service].policy.confirm_ms) {
+        return false;
+    }
+    /* Only a pause stops an open move, so that move can't share its region's page. */
+    concern->region = move.is_open ? NONE_INDEX : move.from;
+    concern->announces = true;
+    concern_say(concern->text, "the %s ends in %s (%s). Then the service ",
+                move.last == NULL ? "cooldown" : override_kind_text(move.last->kind),
+                document_whole_duration(elapsed_ms(facts->wall_ms, move.end_ms), left),
+                document_clock_or_date(facts, move.end_ms, at));
+    held_move_say(state, &move, concern->text);
+    if (outage_url_works(&state->services[service].outage)) {
+        concern_say(concern->text, ", although the public URL works");
+    }
+    concern_advise(concern, move.is_open ? ADVICE(pause, name) : ADVICE(veto, name));
+    concern_say(concern->sentence, "%s: ", name);
+    concern_end_sentence(concern, concern->text, "To stop it");
     return true;
 }

@@ -17,7 +17,8 @@
 typedef bool concern_test(const struct facts *facts, uint32_t index, struct concern *concern);
 
 /* outage.c */
-concern_test concern_blocked, concern_down, concern_approval, concern_suspect, concern_observed;
+concern_test concern_blocked, concern_down, concern_approval, concern_suspect, concern_observed,
+    concern_move_soon;
 /* early_raise.c */
 concern_test concern_standby_raised;
 /* errors.c */
@@ -26,7 +27,7 @@ concern_test concern_standby_errors;
 concern_test concern_no_quorum, concern_halted, concern_recovered, concern_state_damaged,
     concern_clocks_differ, concern_clock_wrong, concern_certificate, concern_misconfigured,
     concern_few_observers, concern_pause_forgotten, concern_veto, concern_pause,
-    concern_maintenance, concern_certificate_files;
+    concern_maintenance, concern_certificate_files, concern_older_crl, concern_broken_config;
 /* moves.c */
 concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving,
     concern_capacity;

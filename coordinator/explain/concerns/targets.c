@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "core/repair.h"
 #include "rows.h"
+#include "core/errors.h"
 #include "explain/checks.h"
 #include "explain/concern.h"
 #include "explain/group.h"
@@ -225,6 +226,11 @@ bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
     struct mongo_view view;
     if (!spec_promotes(mongo) || !service_is_managed(s) || s->half_moved ||
         execution_is_open(&s->execution) || facts->policy == NULL) {
+        return false;
+    }
+    /* A dead region always loses its primary. The outage's own page has the command that helps. */
+    if (s->suspect.open && !errors_are_the_reason(state, service) &&
+        state->spec.services[service].mode != MODE_OBSERVE) {
         return false;
     }
     policy_merge_set_view(state, facts->policy, service, &view);

@@ -17,6 +17,7 @@
 #include "core/move.h"
 #include "explain/concern.h"
 #include "explain/countdown.h"
+#include "explain/course.h"
 #include "explain/group.h"
 #include "explain/outage.h"
 #include "explain/replica_set.h"
@@ -38,13 +39,20 @@ static uint32_t service_of(const struct facts *facts, const json_t *concern) {
 
 /* --- the failovers that wait for approval --- */
 
-/* Returns whether a person's approval is all that the service's failover still needs. If so, stores
- * the regions that the failover leads from and to. Returns false if the approval would instead undo
- * or redirect an earlier move, because that may send the service back into the failed region. */
+/* Returns whether a person's approval is all that a move of the service still needs. If so, stores
+ * the regions that the move leads from and to. A redirection leads from the users' region. An undo
+ * leads back to that region, so it leads from the destination of the open move. */
 static bool waits_for_approval(const struct facts *facts, uint32_t service, uint32_t *ret_from,
                                uint32_t *ret_to) {
     struct outage outage;
     struct countdown countdown;
+    struct course course;
+    if (course_judge(facts, service, &course) && course.wait == COURSE_APPROVAL) {
+        const struct service *s = &facts->state->services[service];
+        *ret_to = course.turn_to;
+        *ret_from = course.turn_to == move_users_region(s) ? s->execution.to : move_users_region(s);
+        return !facts_is_cut_off(facts);
+    }
     if (!facts->state->services[service].suspect.open || !outage_judge(facts, service, &outage) ||
         outage.stage != OUTAGE_ASKS || outage_is_declined(facts, &outage) ||
         move_turn_destination(facts->state, service) != NONE_INDEX ||
@@ -252,6 +260,9 @@ static enum fate fate_of(const json_t *concern, const json_t *row, bool can_be_a
     if (text_equal(alarm, alarm_word(ALARM_MOVING))) {
         return MOVING;
     }
+    if (text_equal(alarm, alarm_word(ALARM_MOVE_SOON))) {
+        return WILL_MOVE;
+    }
     if (text_equal(alarm, alarm_word(ALARM_BLOCKED))) {
         return BLOCKED;
     }
@@ -322,6 +333,7 @@ static void count_services(const struct facts *facts, const struct approvals *ap
         uint32_t r = spec_find_region(&facts->state->spec, json_member_text(concern, "region"));
         enum fate fate = fate_of(concern, row_of(status, s),
                                  approved_with(facts, approvals, concern) != NONE_INDEX);
+        r = fate == WAITS ? approvals->region[s] : r;
         if (fate != FATE_COUNT && count_service(ret, s, r, fate)) {
             /* The summary now covers this service as part of its region's outage, so it normally
              * needn't also say that the service "needs attention". The exception is a moving

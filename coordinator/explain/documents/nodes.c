@@ -42,6 +42,23 @@ static json_t *behind_ms(const struct facts *facts, uint32_t node, const struct 
     return document_number(current ? 0 : silent_ms);
 }
 
+/* Returns why the node might not come back after a restart, or NULL. */
+static json_t *start_obstacle(const struct facts *facts, const struct report *report) {
+    if (report == NULL) {
+        return NULL;
+    }
+    if (report->has_refused_files) {
+        return document_format("a start would load files that it refuses: %s",
+                               facts->for_http ? "its log says why" : report->certificate_trouble);
+    }
+    return document_text(report->has_broken_config
+                             ? "its configuration file would prevent a start; `noctuad "
+                               "--check-config` there says why"
+                         : report->disk_is_full
+                             ? "its full disk may prevent a start; make room in its data directory"
+                             : NULL);
+}
+
 static json_t *node_row(const struct facts *facts, uint32_t node) {
     const struct state *state = facts->state;
     const struct report *report = facts_node_report(facts, node);
@@ -68,6 +85,7 @@ static json_t *node_row(const struct facts *facts, uint32_t node) {
                  last == NULL ? NULL : document_number(last->certificate_days));
     document_set(row, "version", last == NULL ? NULL : document_text(last->version));
     document_set(row, "disk_is_full", report == NULL ? NULL : document_bool(report->disk_is_full));
+    document_set(row, "start_obstacle", start_obstacle(facts, report));
     document_set(row, "link", document_bool(link->up || is_self));
     document_set(row, "match_index", document_nonzero(link->match_index));
     if (link->joining && link->match_index > 0) {
@@ -90,6 +108,7 @@ static json_t *stranger_row(const struct facts *facts, const struct stranger_fac
     document_set(row, "certificate_days", json_null());
     document_set(row, "version", json_null());
     document_set(row, "disk_is_full", json_null());
+    document_set(row, "start_obstacle", json_null());
     document_set(row, "link", document_bool(stranger->up));
     document_set(row, "match_index", document_number_if(stranger->joining, stranger->match_index));
     document_set(row, "last_index", document_number(facts->last_log_index));

@@ -46,6 +46,11 @@ static uint64_t outage_end_ms(const struct facts *facts, const struct outage_rec
                                       : later_of(facts->wall_ms, outage->began_wall_ms);
 }
 
+/* Whether only the checks have failed: `public_url` kept working, and the service stayed. */
+static bool is_false_alarm(const struct outage_record *outage) {
+    return outage->notes.url == OUTAGE_URL_KEEPS_WORKING && outage->epoch == 0;
+}
+
 /* Says whether the leader has seen users served at the outage's end, and how. */
 static void fill_proof(const struct outage_record *outage, json_t *row) {
     static const char *const words[OUTAGE_PROOF_COUNT] = {
@@ -73,6 +78,8 @@ static json_t *outage_row(const struct facts *facts, const struct outage_record 
     document_set(row, "region", document_text(outage->region));
     document_set(row, "cause", document_text(outage->of_errors ? "errors" : "down"));
     document_set(row, "began_at", document_time(outage->began_wall_ms));
+    document_set(row, "began_unseen", document_bool(outage->began_unseen));
+    document_set(row, "false_alarm", document_bool(is_false_alarm(outage)));
     document_set(row, "ended_at", document_time(outage->ended_wall_ms));
     document_set(row, "lasted_ms", document_number(lasted_ms));
     document_set(row, "ttl_ms", has_moved ? document_number(outage->ttl_ms) : NULL);
@@ -149,7 +156,9 @@ static void add_outage(const struct facts *facts, const struct outage_record *ou
     if (outage->writable_wall_ms != 0) {
         note_worst(&figures->database_rto,
                    elapsed_ms(outage->began_wall_ms, outage->writable_wall_ms));
+        figures->database_rto.has_unknown |= outage->began_unseen;
     }
+    figures->rto.has_unknown |= outage->began_unseen;
 }
 
 static void add_losses(const struct state *state, const char *service, struct figures *figures) {
@@ -253,7 +262,7 @@ static json_t *figures_row(const struct facts *facts, uint32_t service, uint64_t
         .from_ms = ledger_start_ms == 0 ? UNKNOWN : later_of(ledger_start_ms, wanted_ms)};
     const struct outage_record *outage;
     for (uint64_t n = 0; (outage = outage_at(state, n)) != NULL; n++) {
-        if (text_equal(outage->service, spec->name) &&
+        if (text_equal(outage->service, spec->name) && !is_false_alarm(outage) &&
             outage_end_ms(facts, outage) >= figures.from_ms) {
             add_outage(facts, outage, &figures);
         }

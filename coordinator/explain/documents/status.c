@@ -8,6 +8,7 @@
 #include "explain/concern.h"
 #include "explain/documents.h"
 #include "explain/group.h"
+#include "explain/held_move.h"
 #include "explain/preview.h"
 #include "explain/rehearsal.h"
 #include "base/text.h"
@@ -449,6 +450,7 @@ json_t *document_status(const struct facts *facts) {
     document_set(status, "services", services);
     document_set(status, "regions", regions_of(state));
     document_summarize(facts, status);
+    document_set(status, "held_moves", held_move_rows(facts));
     document_group_by_region(facts, status);
     return status;
 }

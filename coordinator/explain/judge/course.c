@@ -336,6 +336,10 @@ static void say_coming_turn(const struct course_context *context) {
     } else {
         concern_say(next, " at %s", document_clock_or_date(context->facts, ruling->turn_ms, at));
     }
+    if (context->state->spec.services[context->service].mode == MODE_ADVISE &&
+        !move_turn_only_ends(context->s, ruling->to)) {
+        concern_say(next, ", if you approve then");
+    }
 }
 
 /* Describes a move that waits because its destination is unfit, for example because it is down. */

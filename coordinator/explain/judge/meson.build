@@ -9,6 +9,7 @@ explain_judge_sources = files(
   'dns.c',
   'ending.c',
   'group.c',
+  'held_move.c',
   'node_file.c',
   'open_facts.c',
   'operation.c',

@@ -149,7 +149,10 @@ static enum outage_stage outage_stage_of(const struct outage *outage,
  *
  * The second index alone would be misleading, because one outage can have several windows. A new
  * spec closes the window, and so does a move that was decided but never began. A new window then
- * opens. */
+ * opens.
+ *
+ * An outage that has become worse counts from then on, so that an earlier veto doesn't silence it.
+ * That is so if errors have turned into a death, or if `public_url` has stopped working. */
 static uint64_t find_outage_start(const struct state *state, const struct service *s) {
     uint64_t index = UINT64_MAX;
     for (uint32_t n = 0; n < state->node_count; n++) {
@@ -159,7 +162,10 @@ static uint64_t find_outage_start(const struct state *state, const struct servic
             index = opinion->last_alive_index;
         }
     }
-    return s->suspect.open && s->suspect.index < index ? s->suspect.index : index;
+    if (s->suspect.open && s->suspect.index < index) {
+        index = s->suspect.index;
+    }
+    return index > s->outage.worse_index ? index : s->outage.worse_index;
 }
 
 /* Returns true if an open move is taking the service out of its active region. That move already
@@ -203,7 +209,8 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
          * look down, so check whether the old region, where the users are, has an outage. */
         gather_opinions(facts, service, users, ret);
     }
-    ret->of_errors = !ret->is_alone && errors_are_the_reason(facts->state, service);
+    ret->of_errors = !ret->is_alone && errors_are_the_reason(facts->state, service) &&
+                     !errors_became_death(facts->state, service);
     ret->stage = outage_stage_of(ret, &s->suspect);
     if (ret->stage == OUTAGE_NONE) {
         return false;

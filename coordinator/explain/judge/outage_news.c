@@ -6,8 +6,11 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/pace.h"
+#include "explain/checks.h"
 #include "explain/dns.h"
 #include "explain/group.h"
+#include "explain/served.h"
 #include "explain/words.h"
 
 /* An old answer doesn't prove that an outage has ended. A good answer from `public_url` or a name
@@ -23,6 +26,12 @@
 /* How long the leader waits before it adds another note to the outage's record about why users
  * aren't served. The reason may change with every answer, and each note costs a log entry. */
 #define NOTE_AGAIN_MS 10000
+/* A `public_url` that has worked must fail for this long, so that one lost packet pages nobody. */
+#define URL_FAILS_AFTER_MS 3000
+/* After this long without a request for `public_url`, users may have failed unnoticed. */
+#define URL_UNWATCHED_MS 15000
+#define URL_GOOD_MIN 3      /* fewer successes may be chance */
+#define URL_GOOD_PER_BAD 20 /* a URL that fails more often doesn't serve its users */
 
 /* Copies a text that may come from another system, and replaces invalid bytes, because text in a
  * log entry must be valid UTF-8. */
@@ -230,10 +239,7 @@ static struct sight look_at_name_servers(const struct facts *facts, uint32_t ser
 static struct sight look_as_user(const struct facts *facts, uint32_t service,
                                  struct outage_memory *memory) {
     struct sight names = look_at_name_servers(facts, service, memory);
-    struct served_facts served = {.result = SERVED_OFF};
-    if (facts->served != NULL) {
-        facts->served(facts->readings_context, service, &served);
-    }
+    const struct served_facts served = served_find_facts(facts, service);
     if (served.result == SERVED_OFF) {
         return names;
     }
@@ -311,6 +317,68 @@ static void note_users(const struct facts *facts, uint32_t service, struct outag
     }
 }
 
+/* Adds the leader's last request for `public_url` to its memory. `fall_ms` is the time that the
+ * checks need to notice an outage. */
+static void remember_url(const struct facts *facts, const struct outage_record *outage,
+                         const struct served_facts *served, uint64_t fall_ms,
+                         struct url_memory *memory) {
+    if (memory->began_wall_ms != outage->began_wall_ms) {
+        *memory = (struct url_memory){.began_wall_ms = outage->began_wall_ms,
+                                      .is_doubted = outage->began_unseen};
+    }
+    uint64_t gap_ms = memory->asked_ms == 0
+                          ? elapsed_ms(outage->began_wall_ms + fall_ms, facts->wall_ms)
+                          : elapsed_ms(memory->asked_ms, facts->now_ms);
+    memory->is_doubted =
+        memory->is_doubted || gap_ms > URL_UNWATCHED_MS || outage->notes.url == OUTAGE_URL_FAILS;
+    if (served->asked_ms > memory->asked_ms) {
+        bool works = served->result == SERVED_YES;
+        bool goes_on = memory->asked_ms != 0 && works == memory->works;
+        memory->since_ms = goes_on ? memory->since_ms : served->asked_ms;
+        memory->asked_ms = served->asked_ms;
+        memory->works = works;
+        memory->good_count += works;
+        memory->bad_count += !works;
+    }
+}
+
+/* Returns what the outage's record should now say about `public_url`. */
+static enum outage_url watch_url(const struct facts *facts, uint32_t service,
+                                 struct url_memory *memory) {
+    const struct service *s = &facts->state->services[service];
+    const struct served_facts served = served_find_facts(facts, service);
+    enum outage_url noted = s->outage.notes.url;
+    if (!state_has(facts->state, FEATURE_OUTAGE_DOUBTS) || s->outage.of_errors ||
+        s->outage.epoch != 0) {
+        return noted;
+    }
+    uint64_t fall_ms = pace_fall_ms(&facts->state->spec.services[service]) + REPORT_INTERVAL_MS;
+    remember_url(facts, &s->outage, &served, fall_ms, memory);
+    uint64_t series_ms = memory->asked_ms - memory->since_ms;
+    if (noted == OUTAGE_URL_UNTRIED) {
+        return memory->bad_count > 0                ? OUTAGE_URL_FAILS
+               : memory->good_count >= URL_GOOD_MIN ? OUTAGE_URL_WORKS
+                                                    : noted;
+    }
+    if (!memory->works && series_ms >= URL_FAILS_AFTER_MS) {
+        return served.result == SERVED_NO || noted == OUTAGE_URL_FAILS ? OUTAGE_URL_FAILS
+                                                                       : OUTAGE_URL_UNKNOWN;
+    }
+    /* The URL also works while the checks have yet to notice a recovery, but not for this long. */
+    const struct report_opinion *worst = facts_worst_opinion(facts, service, s->active);
+    bool are_checks_wrong =
+        memory->works && series_ms > fall_ms && worst != NULL && worst->failing_ms > 0;
+    if (!are_checks_wrong && noted < OUTAGE_URL_WORKS) {
+        return noted;
+    }
+    if (memory->bad_count * URL_GOOD_PER_BAD > memory->good_count) {
+        return OUTAGE_URL_UNKNOWN;
+    }
+    return memory->is_doubted ? OUTAGE_URL_WORKS
+           : are_checks_wrong ? OUTAGE_URL_KEEPS_WORKING
+                              : noted;
+}
+
 bool outage_find_news(const struct facts *facts, uint32_t service, struct outage_memory *memory,
                       struct command_outage *ret) {
     const struct service *s = &facts->state->services[service];
@@ -332,9 +400,12 @@ bool outage_find_news(const struct facts *facts, uint32_t service, struct outage
         note_check(facts, service, &ret->notes);
     }
     note_hold(facts, s, &ret->notes);
+    enum outage_url url = watch_url(facts, service, &memory->url);
+    ret->notes.url = url != outage->notes.url ? url : OUTAGE_URL_UNTRIED;
     if (outage_awaits_users(outage)) {
         note_users(facts, service, memory, ret);
     }
     return ret->proof != OUTAGE_PROOF_NONE || ret->notes.check[0] != '\0' ||
-           ret->notes.held_step[0] != '\0' || ret->notes.unserved[0] != '\0';
+           ret->notes.held_step[0] != '\0' || ret->notes.unserved[0] != '\0' ||
+           ret->notes.url != OUTAGE_URL_UNTRIED;
 }

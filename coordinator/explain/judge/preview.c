@@ -186,9 +186,10 @@ static void read_switchover_gate(const struct facts *facts, struct move_preview 
     const struct state *state = facts->state;
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
     bool is_ruled = state_has(state, FEATURE_RULINGS);
-    bool needs_failover = is_ruled && state->services[ret->service].suspect.open &&
-                          ret->to != state->services[ret->service].active &&
-                          !errors_are_the_reason(state, ret->service);
+    bool needs_failover =
+        is_ruled && state->services[ret->service].suspect.open &&
+        ret->to != state->services[ret->service].active &&
+        (!errors_are_the_reason(state, ret->service) || errors_became_death(state, ret->service));
     bool is_skipped = (ret->skipped_gates & GATE_BIT(GATE_TARGET_READY)) != 0;
     bool lacks_dns = !dns_can_follow(facts, ret->service, ret->to);
     if (gate->result != GATE_PASS) {

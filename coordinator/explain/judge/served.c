@@ -8,7 +8,7 @@
 #include "explain/concern.h"
 #include "explain/words.h"
 
-static struct served_facts find_facts(const struct facts *facts, uint32_t service) {
+struct served_facts served_find_facts(const struct facts *facts, uint32_t service) {
     struct served_facts served = {.result = SERVED_OFF};
     if (facts->served != NULL) {
         facts->served(facts->readings_context, service, &served);
@@ -25,7 +25,7 @@ json_t *served_document(const struct facts *facts, uint32_t service) {
         [SERVED_NO] = {"not-served", "Users are not served: "},
         [SERVED_UNKNOWN] = {"not-verified", "Whether users are served isn't verified: "},
     };
-    const struct served_facts served = find_facts(facts, service);
+    const struct served_facts served = served_find_facts(facts, service);
     if (served.result == SERVED_OFF) {
         return NULL;
     }
@@ -44,7 +44,7 @@ json_t *served_document(const struct facts *facts, uint32_t service) {
  * concerns cover outages and moves. */
 bool concern_not_served(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
-    const struct served_facts served = find_facts(facts, service);
+    const struct served_facts served = served_find_facts(facts, service);
     if (served.result != SERVED_NO || execution_is_moving(&s->execution) ||
         !votes_say_alive(facts->state, service, s->active)) {
         return false;

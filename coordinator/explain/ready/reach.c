@@ -115,8 +115,8 @@ static void add_unreachable_members(struct ready *ready, uint32_t node,
                       is_needed ? result_if_needed(ready, 1U << node) : READY_WARNING);
 }
 
-/* Warns of nodes that have no receiver for their alarms, but only if some other node has one. If no
- * node has one, there is no warning, because a group may rely on its metrics instead. */
+/* Warns of nodes that have no receiver for their alarms. If no node has a receiver, a service in
+ * mode `observe` gets no warning, because its outages page nobody anyway. */
 static void add_nodes_without_pager(struct ready *ready) {
     uint32_t paging = 0;
     uint32_t silent = 0;
@@ -125,7 +125,8 @@ static void add_nodes_without_pager(struct ready *ready) {
         paging |= report != NULL && report->pages ? 1U << n : 0;
         silent |= report != NULL && !report->pages ? 1U << n : 0;
     }
-    if (paging != 0 && silent != 0) {
+    bool is_observed = ready->facts->state->spec.services[ready->service].mode == MODE_OBSERVE;
+    if (silent != 0 && (paging != 0 || !is_observed)) {
         add_reach_failure(ready, "pages", silent, "page", "",
                           "set `alarm.pagerduty` or `alarm.url` in noctuad.yaml there",
                           READY_WARNING);

@@ -55,13 +55,14 @@ def example_on_loopback(fronts, mode):
 
 
 def wait_for_doubts(group, wanted, name="nocturnal", what=None):
-    """Waits until the rows of `ready` that don't pass match these patterns, one each. `what` selects rows by name."""
+    """Waits until the rows of `ready` that don't pass match these patterns, one each. `what` selects rows by name.
+    These groups have no receiver of alarms, so the row `pages` is left out."""
     seen = []
 
     def matches():
         seen[:] = [f"{row['what']} {row['result']}: {row['value']}"
                    for row in group.ask("ready", name, check=False)["rows"]
-                   if row["result"] != "pass" and what in (None, row["what"])]
+                   if row["result"] != "pass" and row["what"] != "pages" and what in (None, row["what"])]
         return len(seen) == len(wanted) and all(map(re.search, wanted, seen))
 
     try:

@@ -55,7 +55,7 @@ MOVES = [
 # Nothing is there for these to do: whether they refuse or agree, the form of their output counts.
 IDLE = ["adopt nocturnal --yes --dry-run", "adopt --all",
         "approve nocturnal", f"reject nocturnal {WHY}", f"cancel nocturnal {WHY}",
-        "dns prepare nocturnal", "mongo readmit nocturnal 127.0.0.1:1 --yes", "notify --test",
+        "dns prepare nocturnal", "mongo readmit nocturnal 127.0.0.1:1 --yes", "notify --test", "alarm test",
         f"resume-automation {WHY}", "nodes add n9", "nodes accept-regions",
         f"selftest {noctua.ZONE} --dry-run"]
 MEMBERS = [("transfer-leader n1", 0, 1), ("nodes replace n1 n5 --wait 60", 0, 1),

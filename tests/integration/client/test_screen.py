@@ -33,6 +33,8 @@ def on_terminal(group, *arguments, columns=80, nodes=None, types=False, **enviro
     done = subprocess.Popen(command, stdin=inside if types else subprocess.DEVNULL, stdout=inside, stderr=inside,
                             env={**os.environ, "TERM": "xterm", **environment})
     os.close(inside)
+    if isinstance(types, str):
+        os.write(outside, f"{types}\n".encode())
     text = b""
     while True:
         try:

@@ -37,9 +37,9 @@ LEFT = {"base": set(), "core": {"base"}, **{module: uses | {"base", "core"} for 
 # The most lines of code in each module, without comments and blank lines. A commit that raises a limit says what users
 # get for it. Never meet a limit with denser code or fewer comments.
 BUDGET = {
-    "aws": 4_200, "base": 2_400, "client": 10_650, "codec": 2_700, "config": 9_050, "core": 14_750,
-    "driver": 17_050, "endpoints": 3_050, "executor": 3_700, "explain": 15_000, "handover": 450, "http": 850,
-    "main": 2_550, "mongo": 2_400, "net": 4_150, "notify": 3_800, "operators": 4_500, "poller": 350, "probe": 5_150,
+    "aws": 4_200, "base": 2_400, "client": 10_800, "codec": 2_700, "config": 9_050, "core": 14_750,
+    "driver": 17_050, "endpoints": 3_050, "executor": 3_700, "explain": 15_400, "handover": 450, "http": 850,
+    "main": 2_600, "mongo": 2_400, "net": 4_150, "notify": 3_850, "operators": 4_550, "poller": 350, "probe": 5_150,
     "program": 1_500, "replica": 7_350, "setup": 1_200, "watch": 4_450,
 }
 BUDGET_OF_ALL = 126_000
@@ -231,7 +231,8 @@ def test_stored_messages_are_read_through_the_ports_filter():
     filter, and the port shows nothing that the others make of a message. ending.c reads a move's `cause`,
     which is a number of core/reasons.def."""
     allowed = {"open_facts.c": 4, "withheld.c": 6, "history.c": 9, "explain.c": 2, "outage_news.c": 5,
-               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "programs.c": 1, "group.c": 1, "ending.c": 1}
+               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "programs.c": 1, "group.c": 1, "ending.c": 1,
+               "nodes.c": 1}
     found = collections.Counter()
     for path in (p for module in ("explain", "endpoints") for p in (noctua.ROOT / "coordinator" / module).rglob("*.c")):
         code = re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)

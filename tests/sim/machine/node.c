@@ -113,6 +113,7 @@ static void fill_config(const struct sim_node *node, struct node_config *config)
         (void)TEXT_COPY(config->inspect.name_server, "127.0.0.1:53");
     }
     config->snapshot_threshold = staging_snapshot_threshold(node);
+    (void)TEXT_COPY(config->alarm.url, "http://127.0.0.1/"); /* judge/pages.c receives the pages */
     config->alarm.no_quorum_ms = 60000;
     config->alarm.not_ready_ms = 900000;
     config->alarm.pause_forgotten_ms = 14400000;

@@ -236,6 +236,11 @@ void tls_identity_unref(struct tls_identity *identity) {
     (void)identity;
 }
 
+const char *tls_identity_expiring(const struct tls_identity *identity) {
+    (void)identity;
+    return "certificate";
+}
+
 int64_t tls_identity_days_left(const struct tls_identity *identity, uint64_t wall_ms) {
     (void)identity;
     (void)wall_ms;

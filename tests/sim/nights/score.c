@@ -19,7 +19,7 @@
 /* These alarms ask nobody to do anything for the users. */
 #define NO_CALLS                                                                                   \
     (ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_MOVING) | ALARM_BIT(ALARM_MOVE_TURNED) |           \
-     ALARM_BIT(ALARM_NOT_READY))
+     ALARM_BIT(ALARM_NOT_READY) | ALARM_BIT(ALARM_MOVE_SOON))
 
 static const char *const fault_words[] = {
 #define X(name, word) word,

@@ -317,7 +317,8 @@ TEST(test_an_operation_without_records_has_not_ended_the_outage, ADOPTED) {
 }
 
 TEST(test_notes_are_kept_until_they_are_replaced, ADOPTED) {
-    static const struct outage_notes notes = {"api", "refused", "dns", "denied", 9, "elsewhere"};
+    static const struct outage_notes notes = {"api",       "refused",         "dns", "denied", 9,
+                                              "elsewhere", OUTAGE_URL_UNTRIED};
     struct group *group = *state;
     lose_east(group, 0);
     struct command *command = new_entry(group, OUTAGE_PROOF_NONE);
@@ -557,4 +558,23 @@ TEST(test_rules_of_watched_backups, ADOPTED) {
     service->record_count = 2;
     assert_int_equal(spec_longest_ttl_ms(service), 60 * SECOND);
     free(spec);
+}
+
+/* The witness has just started, and completes the majority. */
+TEST(test_an_outage_is_dated_by_a_node_that_saw_it_begin) {
+    for (int west_has_restarted = 0; west_has_restarted < 2; west_has_restarted++) {
+        struct group group;
+        group_open_adopted(&group);
+        (void)group_run(&group, BIT(WEST) | BIT(EU), all_up, 2, 60000, NULL);
+        group_report(&group, BIT(WEST) | BIT(EU), east_down);
+        group.reports[WEST]->opinions[0][EAST].failing_ms = 55000;
+        group.reports[WEST]->opinions[0][EAST].began_unseen = west_has_restarted;
+        group.reports[EU]->opinions[0][EAST].failing_ms = 3000;
+        group.reports[EU]->opinions[0][EAST].began_unseen = true;
+        (void)group_policy(&group);
+        const struct outage_record *outage = &group_service(&group)->outage;
+        assert_int_equal(group.wall_ms - outage->began_wall_ms, west_has_restarted ? 3000 : 55000);
+        assert_int_equal(outage->began_unseen, west_has_restarted);
+        group_close(&group);
+    }
 }

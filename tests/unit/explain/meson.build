@@ -13,6 +13,7 @@ explain_scene = static_library(
 
 foreach name : [
   'adoption',
+  'announcements',
   'backups',
   'by_region',
   'check_answers',

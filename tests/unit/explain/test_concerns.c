@@ -625,7 +625,8 @@ TEST(test_a_damaged_state_is_told_for_five_minutes, SHOWN) {
 TEST(test_a_certificate_in_its_last_week, SHOWN) {
     group.reports[0]->certificate_days = 6;
     show_status(LEADER_PLACE);
-    EXPECT_CONCERNS({"CERTIFICATE", "", "of n1: 6 days left: renew it", ""});
+    EXPECT_CONCERNS(
+        {"CERTIFICATE", "", "of n1: 6 days left: renew its certificate or revocation list", ""});
     expect_null("concerns.0.alarm");
     show_status(0);
     expect_text("concerns.0.alarm", "certificate");

@@ -395,9 +395,9 @@ TEST(test_errors_without_the_key, SHOWN) {
     expect_within("summary", "us-east-1 fails 33% of its probes");
     expect_within("summary", "noctuactl switchover nocturnal --to us-west-2");
     assert_int_equal(json_integer_value(at("services.0.errors.0.day_percent")), 64);
-    pass_seconds(EVERYBODY, east_down, 4); /* a run of failures is no second page */
+    pass_seconds(EVERYBODY, east_down, 4); /* test_announcements.c has the second page's delay */
     assert_true(group_service(&group)->suspect.open);
-    expect_alarms(EU, ALARM_BIT(ALARM_ERRORS));
+    expect_alarms(EU, ALARM_BIT(ALARM_ERRORS) | ALARM_BIT(ALARM_SUSPECT));
 }
 
 TEST(test_errors_everywhere, SHOWN) {

@@ -404,3 +404,73 @@ TEST(test_the_check_that_most_nodes_blame_is_noted_once, SHOWN) {
     expect_text("outages.0.check_code", "status 503");
     assert_false(look());
 }
+
+/* --- the checks fail, and `public_url` works --- */
+
+static void request_for(uint32_t seconds, enum served_result result) {
+    for (uint32_t i = 0; i < seconds; i++) {
+        (void)group_run(&group, EVERYBODY, east_down, 1, SECOND, NULL);
+        group.reports[LEADER_PLACE]->opinions[0][EAST].failing_ms = 1;
+        (void)TEXT_COPY(group.reports[LEADER_PLACE]->opinions[0][EAST].worst_check, "api");
+        request(result);
+        (void)look();
+    }
+}
+
+static bool summary_has(const char *part) {
+    show(document_status, EU);
+    return strstr(json_string_value(at("summary")), part) != NULL;
+}
+
+TEST(test_a_wrong_check_is_no_outage_until_the_url_fails_too, SHOWN) {
+    lose_east(ANSWERS_OFF);
+    request_for(2, SERVED_YES);
+    assert_false(summary_has("public URL works"));
+    request_for(1, SERVED_YES);
+    expect_number("services.0.outages", 1); /* the checks may have yet to notice a recovery */
+    assert_true(summary_has("us-east-1 is down by its checks, but the public URL works"));
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    request_for(1, SERVED_NO);
+    assert_false(summary_has("public URL works"));
+    request_for(40, SERVED_YES);
+    expect_number("services.0.outages", 0);
+    assert_true(json_is_true(at("outages.0.false_alarm")));
+    assert_true(summary_has("public URL works"));
+    expect_text("concerns.0.word", "DOWN");
+
+    request_for(5, SERVED_NO);
+    expect_number("services.0.outages", 1);
+    assert_false(summary_has("public URL works"));
+    expect_text("concerns.0.word", "BLOCKED"); /* the veto no longer silences the outage */
+}
+
+TEST(test_a_url_that_has_failed_once_keeps_the_outage, SHOWN) {
+    lose_east(ANSWERS_OFF);
+    request_for(1, SERVED_NO);
+    request_for(20, SERVED_YES);
+    expect_number("services.0.outages", 1);
+}
+
+TEST(test_an_outage_counts_unless_the_url_was_seen_to_work_throughout, SHOWN) {
+    set_mode(MODE_ADVISE);
+    lose_east(ANSWERS_OFF);
+    request_for(40, SERVED_YES);
+    assert_int_equal(group_choice(&group, COMMAND_REJECT, ""), CORE_OK);
+    for (int i = 0; i < 3; i++) {
+        expect_number("services.0.outages", 0);
+        request_for(1, SERVED_NO);
+        request_for(1, SERVED_YES);
+    }
+    expect_number("services.0.outages", 1);
+    request_for(40, SERVED_YES);
+    expect_number("services.0.outages", 0);
+    pass(60 * SECOND); /* without a quorum */
+    request_for(40, SERVED_YES);
+    expect_number("services.0.outages", 1);
+
+    request_for(5, SERVED_UNKNOWN);
+    assert_false(summary_has("public URL works"));
+    assert_true(group_service(&group)->suspect.rejected);
+    request_for(5, SERVED_NO);
+    assert_false(group_service(&group)->suspect.rejected);
+}

@@ -34,7 +34,7 @@ static void begin(void) {
     memset(unanswered, 0, sizeof unanswered);
     report_all();
     for (uint32_t n = 0; n < group.state->node_count; n++) {
-        group.reports[n]->tells_reach = true;
+        group.reports[n]->tells_reach = group.reports[n]->pages = true;
         group.reports[n]->route_count = 0;
         group.reports[n]->lost_link_count = 0;
     }
@@ -124,8 +124,7 @@ TEST(test_ready_warns_of_a_worse_or_untold_move, SHOWN) {
         lose_route(n, ROUTE_CAPACITY, WEST);
         lose_route(n, ROUTE_MESSAGES, NONE_INDEX);
     }
-    group.reports[EAST]->pages = true;
-    group.reports[EU]->pages = true;
+    group.reports[WEST]->pages = false;
     lose_route(EU, ROUTE_PAGES, NONE_INDEX);
     expect_doubts("warning reach: n2, n3 can't use kubernetes in a region: no route\n"
                   "warning messages: n2, n3 can't use receiver ops: no route\n"
@@ -136,8 +135,7 @@ TEST(test_ready_warns_of_a_worse_or_untold_move, SHOWN) {
 
 TEST(test_ready_is_quiet_about_new_and_older_nodes, SHOWN) {
     begin();
-    group.reports[EAST]->pages = true;
-    group.reports[WEST]->pages = true;
+    group.reports[EU]->pages = false;
     group.reports[EU]->tells_reach = false;
     lose_link(EAST, EU, 3600000);
     lose_link(EU, EAST, REACH_CUT_MS - 1); /* it has just started */

@@ -322,6 +322,13 @@ TEST(five_services_have_five_incidents, set_up, tear_down) {
     assert_got("+blocked/s1 +blocked/s2 +blocked/s3 +blocked/s4 +blocked/s5 ");
 }
 
+TEST(a_regions_countdown_names_a_command_for_that_region, set_up, tear_down) {
+    add_many(ALARM_MOVE_SOON, 1, 6);
+    scene.causes[3].announces = true;
+    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    assert_non_null(strstr(last_text("summary"), "To stop them: noctuactl maintenance " EAST));
+}
+
 TEST(six_services_one_after_the_other_have_one, set_up, tear_down) {
     for (unsigned i = 1; i <= 6; i++) {
         add_many(ALARM_SUSPECT, i, 1);

@@ -51,6 +51,7 @@ struct command_opinion {
     /* If `value` is DOWN, this is how long the node's probes have been failing. It is used to date
      * the start of the outage for `noctuactl report` (core/ledger.h). */
     uint32_t failing_ms;
+    bool began_unseen; /* no node saw the failure begin, so `failing_ms` may be too short */
 };
 
 struct command_expire {

@@ -48,6 +48,9 @@ bool errors_call_for_move(const struct state *state, uint32_t service);
  * failed probes), and not by a dead region. That is so if enough regions see too many errors and a
  * better region exists, but too few regions vote "down". */
 bool errors_are_the_reason(const struct state *state, uint32_t service);
+/* Whether the open confirm window rests on errors, but its region has since been down for
+ * `confirm`. */
+bool errors_became_death(const struct state *state, uint32_t service);
 
 /* Whether the leader may cite this node's report as evidence when it decides a failover in the open
  * confirm window. `by_errors` says whether the failover is caused by too many failed probes; pass

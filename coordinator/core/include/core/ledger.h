@@ -25,6 +25,17 @@ enum outage_proof {
     OUTAGE_PROOF_COUNT
 };
 
+/* What the leader's requests for `public_url` show while the checks fail. */
+enum outage_url {
+    OUTAGE_URL_UNTRIED,
+    OUTAGE_URL_FAILS,
+    OUTAGE_URL_UNKNOWN, /* it has worked, but not reliably, or the leader can't tell now */
+    OUTAGE_URL_WORKS,
+    /* It has worked ever since the outage began, so only the checks are wrong. */
+    OUTAGE_URL_KEEPS_WORKING,
+    OUTAGE_URL_COUNT
+};
+
 /* What a post-mortem needs, and only a leader can know. Each text is "" if nothing was noted. */
 struct outage_notes {
     /* A check that failed in the region, and its result, such as "status 503". */
@@ -35,6 +46,7 @@ struct outage_notes {
     uint64_t held_ms;
     /* Why users were not served, although the active region passed its checks. */
     char unserved[REASON_SIZE];
+    enum outage_url url; /* from feature level 5 on */
 };
 
 /* A time in which users were not served (docs/topics/report.md). */
@@ -62,7 +74,7 @@ struct outage_record {
      * The outage's real end is then unknown. */
     bool was_released;
 
-    /* The remaining fields are used from feature level 4 on. */
+    /* From feature level 4 on: */
     /* True if only the latch sends users to the active region, so that the records say nothing. */
     bool by_latch;
     /* True if users may not reach the active region, although no step is left to send them there.
@@ -76,7 +88,19 @@ struct outage_record {
      * It is 0 if there is none. */
     uint64_t mended_epoch;
     struct outage_notes notes;
+
+    /* From feature level 5 on: */
+    bool began_unseen; /* no node saw the outage begin, so it may be older than `began_wall_ms` */
+    /* The log index at which errors last turned into a death, or `public_url` stopped working; or
+     * 0. */
+    uint64_t worse_index;
 };
+
+/* Whether `public_url` works, although the checks of the users' region fail. */
+static inline bool outage_url_works(const struct outage_record *outage) {
+    return outage->epoch == 0 &&
+           (outage->notes.url == OUTAGE_URL_WORKS || outage->notes.url == OUTAGE_URL_KEEPS_WORKING);
+}
 
 /* Returns true if a service's open outage ends as soon as the leader sees that users are served.
  * The leader then looks more often than usual. */

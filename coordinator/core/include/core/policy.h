@@ -72,6 +72,9 @@ struct report_opinion {
      * (probe/opinions.c). */
     uint64_t first_index, last_index;
     uint32_t failing_ms; /* how long the check `worst_check` has been failing */
+    /* That check has failed since the node's first probe, and so perhaps for longer than
+     * `failing_ms`. From feature level 5 on. */
+    bool began_unseen;
     char worst_check[NAME_SIZE];
     /* Why the check `worst_check` failed, as a short word from probe_result_text. */
     char worst_code[24];
@@ -139,6 +142,11 @@ struct report {
     /* Why the node doesn't use the certificate files on its disk, or "". From feature level 4 on.
      */
     char certificate_trouble[REASON_SIZE];
+    /* The next four fields are sent from feature level 5 on. */
+    char expiring[24];      /* what ends after `certificate_days`, such as "revocation list" */
+    bool has_refused_files; /* `certificate_trouble` is about files that a restart would load */
+    bool has_broken_config; /* the configuration file is missing, or has an error */
+    bool has_older_crl;     /* the node has used a newer revocation list than its present list */
     char unread_secret[32]; /* the configuration key whose secret the node can't read, or "" */
     /* A node asks the leader for leases through its reports. This number identifies the request,
      * and is 0 if the report contains none. Each new request has a higher number, until the daemon

@@ -544,6 +544,9 @@ bool override_is_of_run(const struct state *state, const struct override *held);
 /* Whether a person's veto is in force for the service, and was given after the entry with this log
  * index. */
 bool state_has_persons_veto_after(const struct state *state, const char *service, uint64_t index);
+/* Whether `held` is of that kind, is in force, and covers the service and the region. */
+bool override_applies(const struct state *state, const struct override *held,
+                      enum override_kind kind, const char *service, const char *region);
 
 /* Checks those invariants of docs/internals/protocol.md that can be checked in a single node's
  * state. Returns a sentence about the first broken invariant, or NULL. */

@@ -246,6 +246,9 @@ struct receiver_answer {
     bool is_good;
 };
 
+/* The answers to one node's test alarm: PagerDuty's, the webhook's, and an unusable secret. */
+#define ALARM_ANSWER_MAX 3
+
 struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
     const struct state *state;
     /* What the leader passes to the failover policy, such as the reports of all nodes. It is NULL

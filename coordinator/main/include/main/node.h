@@ -144,6 +144,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     /* certificate_watch.c */
     /* Why the node doesn't use the certificate files on its disk, or "". */
     char certificate_trouble[REASON_SIZE];
+    bool has_refused_files, has_broken_config, has_older_crl; /* as in struct report */
 
     /* supervisor.c */
     uv_timer_t watchdog_timer;
@@ -268,8 +269,9 @@ enum error_code node_first_start(const struct noctuad *node, struct error *error
 
 /* --- authorities.c --- */
 
-/* Writes the CAs of the identity into the data directory. A failure is only logged. */
-void node_note_authorities(const char *data, const struct tls_identity *identity);
+/* Writes the CAs of the identity into the data directory. A failure is only logged. Returns
+ * false, and writes nothing, if the node has already used a newer revocation list of these CAs. */
+bool node_note_authorities(const char *data, const struct tls_identity *identity);
 /* Returns ERROR_EXISTS, with the reason, if a node has run in `data` without any of the identity's
  * CAs. Other errors are failures to read. */
 enum error_code node_check_authorities(const char *data, const struct tls_identity *identity,

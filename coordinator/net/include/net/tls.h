@@ -70,7 +70,8 @@ uint64_t tls_identity_stamp(const struct tls_identity *identity);
 bool tls_identity_hides_another(const struct tls_identity *identity);
 /* Checks that `next` may replace `running` without a person's order. The CAs of `running` must
  * trust it, because the other nodes probably have the same CAs. And it must not lack a revocation
- * list that `running` has. If `running` is no longer valid, any identity may replace it. */
+ * list that `running` has, or have an older list. If `running` is no longer valid, any identity may
+ * replace it. */
 enum error_code tls_identity_check_successor(struct tls_identity *running,
                                              struct tls_identity *next, struct error *error);
 
@@ -79,9 +80,19 @@ const char *tls_identity_authorities(const struct tls_identity *identity);
 
 /* Our own certificate. Valid as long as the identity. */
 const struct tls_peer *tls_identity_self(const struct tls_identity *identity);
-/* Returns the whole days until our certificate or the revocation list expires, whichever is
- * sooner. The result is negative after the expiry. */
+/* Returns the whole days until the first of these expires: our certificate, a CA in its chain, or
+ * the revocation list. The result is negative after the expiry. */
 int64_t tls_identity_days_left(const struct tls_identity *identity, uint64_t wall_ms);
+/* Returns what expires then: "certificate", "CA's certificate" or "revocation list". */
+const char *tls_identity_expiring(const struct tls_identity *identity);
+
+/* What tells a newer revocation list from an older list. Both are 0 if there is no list. */
+struct tls_crl_age {
+    uint64_t issued_ms, revoked_count;
+};
+struct tls_crl_age tls_identity_crl_age(const struct tls_identity *identity);
+/* Whether the list `to` is older than `from`, and so may lack some of its revocations. */
+bool tls_crl_goes_back(struct tls_crl_age from, struct tls_crl_age to);
 
 const char *tls_role_text(enum tls_role role);
 /* Returns whether a list such as "platform,web" contains `owner`. */

@@ -39,6 +39,7 @@ struct alarms {
     struct incident_memory memory;
     char unread_secret[32]; /* the key of the configuration whose secret can't be used, or "" */
     uint64_t readiness_ms;  /* when the alarm `not_ready` was last judged */
+    uint64_t test_end_ms;   /* when the alarm `test` ends */
     uint64_t last_word_ms;  /* when the node last checked whether `stopped` was paged */
     uv_work_t last_word_work;
     bool is_checking, was_paged; /* another thread has `was_paged` while `is_checking` */
@@ -52,6 +53,10 @@ struct alarms {
 void alarms_begin(struct alarms *alarms, uint64_t now_ms);
 /* Begins and ends incidents. Call this function twice a second. */
 void alarms_judge(struct alarms *alarms, const struct facts *facts);
+/* Raises the alarm `test` for `for_ms`, unless that is 0. Returns what the receivers have answered
+ * so far, and their number. A receiver that hasn't answered has no `words`. */
+uint32_t alarms_test(struct alarms *alarms, const char *actor, uint64_t for_ms,
+                     struct receiver_answer answers[ALARM_ANSWER_MAX]);
 /* Fills in which alarms are open, for the endpoints. */
 void alarms_fill_facts(const struct alarms *alarms, struct facts *facts);
 void alarms_finish(struct alarms *alarms);

@@ -33,6 +33,7 @@ struct incident_cause {
     uint32_t page_after_ms;
     bool told_once; /* if `region` is set, page only if nobody was paged for the outage yet */
     uint64_t news;  /* as in struct concern */
+    bool announces; /* as in struct concern */
     const char *line;
 };
 

@@ -55,6 +55,15 @@ void pager_send(struct pager *pager);
 bool pager_is_open(const struct pager *pager, const struct incident_key *key);
 /* Returns the most that any receiver knows of the incident; INCIDENT_UNTOLD if it isn't open. */
 enum incident_known pager_known(const struct pager *pager, const struct incident_key *key);
+/* What a receiver last answered about an incident. */
+struct pager_answer {
+    const char *receiver;
+    bool is_good;
+    char words[160]; /* "" if it hasn't answered since the incident was last begun */
+};
+/* Fills in an answer for each receiver that is configured, and returns their number. */
+uint32_t pager_answers(const struct pager *pager, const struct incident_key *key,
+                       struct pager_answer answers[INCIDENT_RECEIVER_COUNT]);
 /* Visits the open incidents, and those whose end is still being delivered. `visit` may call
  * pager_end. */
 void pager_each(const struct pager *pager,

@@ -95,6 +95,9 @@ struct operator_calls {
      * spec has no receiver. May be NULL. */
     bool (*try_messages)(void *context, const char *service, operator_tried_cb callback,
                          void *callback_context);
+    /* As alarms_test (notify/alarms.h). May be NULL. */
+    uint32_t (*test_alarm)(void *context, const char *actor, uint64_t for_ms,
+                           struct receiver_answer answers[ALARM_ANSWER_MAX]);
     /* Reads all that belongs to a service's latch. May be NULL. */
     void (*look_at_latch)(void *context, uint32_t service, operator_latch_cb callback,
                           void *callback_context);

@@ -102,6 +102,7 @@ struct probe_opinion {
     enum probe_result_code worst_code; /* its last failure if it is down, else its last result */
     uint32_t worst_http_status;        /* with PROBE_STATUS */
     uint64_t failing_since_ms;         /* CLOCK_BOOTTIME; 0: it has no run of failures */
+    bool has_never_passed;             /* since this node began to probe it */
     uint64_t changed_at_ms;            /* CLOCK_BOOTTIME of the last change of value */
     /* Of the critical checks: */
     enum opinion_errors errors;

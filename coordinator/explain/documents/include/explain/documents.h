@@ -95,7 +95,8 @@
  * event     {number, index, at, kind, service, region, to, subject, epoch, value, actor, detail,
  *           text, took_ms}
  * nodes     {nodes [{name, region, role, applied_index, behind_ms, control {reachable, total},
- *           certificate_days, version, disk_is_full, link}], quorum {need, total}, sentence,
+ *           certificate_days, version, disk_is_full, start_obstacle, link}],
+ *   quorum {need, total}, sentence,
  *           outlook}
  * runs      {runs [run]}, the open ones first, then the newest
  * run       {number, service, runbook, phase, step, waits, actor, reason, began_at, ended_at, took_ms,

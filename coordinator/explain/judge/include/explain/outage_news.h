@@ -17,6 +17,17 @@
  * isn't added to the recorded duration of the outage. */
 #define OUTAGE_PROOF_WITHIN_MS 30000
 
+/* What this node has seen of `public_url` during one outage. It is kept when the spec changes,
+ * because a new spec is how people correct a wrong check. */
+struct url_memory {
+    uint64_t began_wall_ms; /* identifies the outage */
+    uint64_t asked_ms;      /* when the last request began */
+    uint64_t since_ms;      /* when the present series of successes or failures began */
+    uint64_t good_count, bad_count;
+    bool works;
+    bool is_doubted; /* the URL has failed for a while, or this node hasn't always watched it */
+};
+
 /* What the leader keeps about one service between calls of outage_find_news. The struct is all zero
  * when the leader's term begins. Times without "wall" in their name are on CLOCK_BOOTTIME. */
 struct outage_memory {
@@ -32,6 +43,7 @@ struct outage_memory {
     uint64_t right_ms;
     /* When this leader last proposed a log entry that says why users aren't served. */
     uint64_t noted_ms;
+    struct url_memory url;
 };
 
 /* Returns true if there is something new to record about the service's open outage. *ret is then

@@ -50,6 +50,11 @@ struct concern {
     /* True if the concern is left out of what people are shown. A hidden concern still raises its
      * alarm and keeps it open. */
     bool hidden;
+    /* True if the concern announces an automatic move. Its page then ends as `sentence` does, with
+     * the command that stops the move. */
+    bool announces;
+    /* True if a blocked move begins, without another countdown, when its obstacle is gone. */
+    bool may_move;
 
     /* A complete sentence about the concern that can be understood without any context, for example
      * "shop is between two regions." */

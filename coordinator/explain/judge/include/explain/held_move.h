@@ -1,0 +1,32 @@
+/* Says which move follows, without a person's approval, when a service's *holds* end. A hold is a
+ * veto, a pause, a maintenance, or the time of `cooldown` or `max_moves`. The alarm `move_soon` and
+ * the commands that end a hold use this to announce the move. */
+#ifndef EXPLAIN_HELD_MOVE_H
+#define EXPLAIN_HELD_MOVE_H
+
+#include <jansson.h>
+
+#include "explain/concern.h"
+#include "explain/facts.h"
+
+struct held_move {
+    uint32_t from, to;   /* `to` is NONE_INDEX if no standby can take the service now */
+    bool is_open;        /* the move has begun, so only a pause holds it */
+    bool needs_more;     /* the move also waits for a gate that no hold has closed */
+    bool needs_window;   /* the outage has yet to be confirmed */
+    uint32_t hold_count; /* 1 also for several holds that one command ends */
+    /* When the last hold ends: 0 if there is no hold, and UINT64_MAX if a person must end it. */
+    uint64_t end_ms;
+    const struct override *last; /* that hold; NULL if it is `cooldown` or `max_moves` */
+};
+
+/* Returns false if the service wouldn't move by itself even without its holds. */
+bool held_move_find(const struct facts *facts, uint32_t service, struct held_move *ret);
+/* Appends what the service does without its holds, such as "moves to us-west-2 at once". */
+void held_move_say(const struct state *state, const struct held_move *move,
+                   char text[CONCERN_TEXT_SIZE]);
+/* Lists the moves that one command would release, as [{service, text, hold {kind, service,
+ * region}}]. */
+json_t *held_move_rows(const struct facts *facts);
+
+#endif

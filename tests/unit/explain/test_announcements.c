@@ -1,0 +1,172 @@
+/* No automatic move comes unannounced, and a person's answer doesn't cover a worse outage. Expected
+ * texts are what the pager shows. */
+#include <string.h>
+
+#include "test.h"
+#include "explain/concerns.h"
+#include "move_scene.h"
+
+#define VETO ". To stop it: noctuactl veto nocturnal --for 30m --reason \"...\""
+#define MINUTE UINT64_C(60000)
+
+static const enum opinion_value east_sick[REGION_MAX] = {OPINION_DEGRADED, OPINION_UP};
+static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
+static struct concern found;
+
+static void keep_concern(void *context, const struct concern *concern) {
+    *(struct concern *)context = *concern;
+}
+
+/* Returns the node's page for that alarm, or "". */
+static const char *page_of(uint32_t node, enum alarm alarm) {
+    static char line[768];
+    struct facts facts;
+    look(&facts, node);
+    found = (struct concern){.service = NONE_INDEX};
+    concerns_of_alarms(&facts, ALARM_BIT(alarm), keep_concern, &found);
+    concern_line(&facts, &found, line, sizeof line);
+    return line;
+}
+
+/* On the leader and on a follower. A `part` of NULL means no page. */
+static void expect_page(enum alarm alarm, const char *part) {
+    for (uint32_t node = 1; node < 3; node++) {
+        const char *line = page_of(node, alarm);
+        if (part == NULL ? line[0] != '\0' : strstr(line, part) == NULL) {
+            fail_msg("n%u pages '%s', and not '%s'", node + 1, line, part == NULL ? "" : part);
+        }
+    }
+}
+
+static void hold(enum override_kind kind, const char *region, uint64_t for_ms) {
+    assert_int_equal(group_tick(&group), CORE_OK);
+    assert_int_equal(group_override(&group, kind, region, for_ms), CORE_OK);
+}
+
+static void give_east_errors(enum opinion_errors errors) {
+    group.errors[EAST] = errors;
+    group.is_better[WEST] = true;
+    pass(east_sick, 5);
+}
+
+TEST(test_a_countdown_names_the_veto, SHOWN) {
+    let_east_die(0);
+    expect_page(ALARM_SUSPECT, VETO);
+    assert_int_equal(found.page_after_ms, 0);
+}
+
+TEST(test_a_death_after_errors_is_announced, SHOWN) {
+    give_east_errors(ERRORS_MANY);
+    let_east_die(0);
+    expect_page(ALARM_SUSPECT, VETO);
+    assert_int_equal(found.page_after_ms, 7500);
+}
+
+TEST(test_the_end_of_each_override_is_announced, SHOWN) {
+    static const struct {
+        enum override_kind kind;
+        const char *region, *words;
+    } rows[] = {
+        {OVERRIDE_VETO, "", "Then the service moves to us-west-2 at once" VETO},
+        {OVERRIDE_PAUSE, "", "nocturnal: the pause ends in 2"},
+        {OVERRIDE_MAINTENANCE, "us-east-1", "us-west-2 as soon as the outage is confirmed" VETO},
+        {OVERRIDE_MAINTENANCE, "us-west-2", "us-west-2 as soon as the other gates pass" VETO},
+    };
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        open_with(0);
+        hold(rows[i].kind, rows[i].region, 110000);
+        hold(rows[i].kind, rows[i].region, 2 * MINUTE);
+        pass(east_down, 85);
+        expect_page(ALARM_MOVE_SOON, NULL);
+        show(document_status, LEADER_PLACE);
+        expect_text("held_moves.0.hold.kind", override_kind_text(rows[i].kind));
+        pass(east_down, 7);
+        expect_page(ALARM_MOVE_SOON, rows[i].words);
+        assert_true(group_run(&group, EVERYBODY, east_down, 70, 1000, is_moving));
+        expect_page(ALARM_MOVE_SOON, NULL);
+    }
+}
+
+TEST(test_only_an_end_that_lets_a_move_go_is_announced, SHOWN) {
+    hold(OVERRIDE_VETO, "", 25000);
+    expect_page(ALARM_MOVE_SOON, NULL); /* all is well */
+    let_east_die(0);
+    expect_page(ALARM_MOVE_SOON, VETO);
+    hold(OVERRIDE_PAUSE, "", 0);
+    expect_page(ALARM_MOVE_SOON, NULL);
+
+    open_with(0);
+    set_mode(MODE_ADVISE);
+    hold(OVERRIDE_VETO, "", 25000);
+    let_east_die(0);
+    expect_page(ALARM_MOVE_SOON, NULL);
+}
+
+TEST(test_the_end_of_cooldown_is_announced, SHOWN) {
+    begin_failover(east_down);
+    group_carry_out(&group);
+    pass(all_up, 60);
+    pass(west_down, 40);
+    expect_page(ALARM_MOVE_SOON, NULL);
+    uint64_t left_ms = policy_cooldown_end_ms(group.state, 0) - group.wall_ms;
+    (void)group_run(&group, EVERYBODY, west_down, 1, left_ms - 20000, NULL);
+    expect_page(ALARM_MOVE_SOON, "the cooldown ends in 20s");
+}
+
+TEST(test_a_paused_move_and_a_vetoed_undo_are_announced, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    hold(OVERRIDE_PAUSE, "", 5000);
+    expect_page(ALARM_MOVE_SOON, "goes on with its move to us-west-2. To stop it: noctuactl pause");
+    hold(OVERRIDE_VETO, "", 3 * MINUTE);
+    pass(west_down, 165);
+    expect_page(ALARM_MOVE_SOON, "moves to us-east-1 at once" VETO);
+}
+
+TEST(test_a_blocked_move_says_that_it_needs_no_new_countdown, SHOWN) {
+    pass(both_down, 40);
+    expect_page(ALARM_BLOCKED, "When that changes, it can move at any moment");
+}
+
+TEST(test_an_answer_about_errors_does_not_cover_a_death, SHOWN) {
+    for (int vetoes = 0; vetoes < 2; vetoes++) {
+        open_with(0);
+        give_east_errors(ERRORS_TOO_MANY);
+        pass(east_down, 3); /* the page still speaks of errors */
+        assert_int_equal(vetoes ? group_override(&group, OVERRIDE_VETO, "", 0)
+                                : group_choice(&group, COMMAND_REJECT, ""),
+                         CORE_OK);
+        pass(east_down, 20); /* perhaps by chance */
+        expect_page(ALARM_SUSPECT, NULL);
+        pass(east_down, 12);
+        expect_page(ALARM_SUSPECT, "us-east-1 is down");
+        assert_int_equal(found.page_after_ms, 0);
+        assert_false(is_moving(&group));
+
+        hold(OVERRIDE_VETO, "", 0); /* now about the death */
+        expect_page(ALARM_SUSPECT, NULL);
+    }
+}
+
+TEST(test_the_rejection_of_a_death_after_errors_stays, SHOWN) {
+    set_mode(MODE_ADVISE);
+    give_east_errors(ERRORS_TOO_MANY);
+    pass(east_down, 40);
+    expect_page(ALARM_APPROVAL_WANTED, "us-east-1 is down");
+    assert_int_equal(group_choice(&group, COMMAND_REJECT, ""), CORE_OK);
+    assert_int_equal(group_tick(&group), CORE_OK);
+    pass(east_down, 40);
+    expect_page(ALARM_APPROVAL_WANTED, NULL);
+}
+
+TEST(test_an_undo_waits_for_approval_to_leave_the_destination, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    set_mode(MODE_ADVISE);
+    begin_switchover(STEP_SWITCH);
+    pass(west_down, 130);
+    expect_page(ALARM_MOVE_STOPPED, ", if you approve then");
+    pass(west_down, 25);
+    show(document_status, LEADER_PLACE);
+    expect_text("approvals.0.command", "noctuactl approve --from us-west-2");
+    expect_text("approvals.0.services.0.to", "us-east-1");
+}
