@@ -425,8 +425,11 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
     if (!outcome_is_proved(a->state, c->service, c->step, c)) {
         return CORE_EVIDENCE;
     }
+    /* The votes for a switchover's cold standby may have ended while this entry was on its way. */
+    bool lacks_votes = service->execution.is_ruled && execution_is_preparing(&service->execution) &&
+                       capacity_awaits_checks(a->state, c->service);
     if (step->kind == STEP_CAPACITY && c->outcome == STEP_DONE &&
-        capacity_objection(a->state, c->service) != NULL) {
+        (lacks_votes || capacity_objection(a->state, c->service) != NULL)) {
         return CORE_GATE;
     }
     if (service->execution.begun_index == 0) {

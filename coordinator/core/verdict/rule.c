@@ -309,10 +309,12 @@ static bool is_starting(const struct judging *j, uint32_t r) {
  * not be sent on from one untested region to the next.
  *
  * The standby is the open move's destination, was voted alive after it was scaled up, and is down
- * now, so it has really died. This doesn't apply to a standby that was alive only during an earlier
- * move, because it may have been scaled down since. */
+ * now, so it has really died. A standby that was alive only during an earlier move may have been
+ * scaled down since, so it gets another try. After two fruitless cut-overs it doesn't, or a standby
+ * that keeps dying would be tried for ever. */
 static bool is_last_resort(const struct judging *j, uint32_t r) {
-    bool has_died = j->ruling->regions[r].has_answered && is_destination(j, r);
+    bool has_died =
+        j->ruling->regions[r].has_answered && (is_destination(j, r) || j->is->was_fruitless);
     return j->is_lost && j->is->regions[r].is_cold && is_overdue(j, r) && is_voted_down(j, r) &&
            !has_died && j->ruling->trial_ms == 0;
 }

@@ -118,6 +118,11 @@ RULE_MUTANTS = {
         "(!j->is_lost || is_undo) && has_failed(j, r)}",
         "is_undo && has_failed(j, r)}",
     ),
+    "dying-cold-standby-tried-for-ever": clause(
+        "a cold standby that answers for a moment stays the last resort after two fruitless cut-overs",
+        "(is_destination(j, r) || j->is->was_fruitless);",
+        "is_destination(j, r);",
+    ),
     "failure-forgotten": clause(
         "a cut-over that has failed is tried again at once",
         "return j->ruling->regions[r].failed_ms != 0 || (",

@@ -308,6 +308,13 @@ TEST(test_nor_is_one_that_has_answered_and_died) {
     set_standing(WEST, STANDING_DEAD);
     is.now_ms += READY_WITHIN_MS;
     EXPECT(EAST, PREPARING, DOWN);
+
+    enum reason lacks[REGION_MAX];
+    is.move = (struct move_facts){0};
+    is.last = &ruling;
+    assert_int_equal(rule_choose(&is, lacks), WEST); /* it may have been scaled down since */
+    is.was_fruitless = true;
+    assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
 }
 
 /* --- 4. Without a reason or a destination, the answer is the users' region --- */
