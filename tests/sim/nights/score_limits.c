@@ -194,10 +194,14 @@ enum score_limit score_limit_of_trip(const struct score *score, const struct tri
     if (!left->can_have_primary && score->samples[trip->arrived].regions[trip->to].has_failed_run) {
         return LIMIT_FAILED_RUN;
     }
-    /* The checks needed to see the recovery for `confirm`. */
+    /* The checks needed to see the recovery for `confirm`. The check `mongo` can't pass while the
+     * deaths of members leave the set without a primary. */
+    uint32_t without_primary = 0;
     for (uint32_t t = score_before(trip->sent, score->notice + score->confirm); t < trip->arrived;
          t++) {
-        if (score->samples[t].regions[trip->from].is_hidden) {
+        const struct region_sample *old = &score->samples[t].regions[trip->from];
+        without_primary += score->samples[t].is_upset && old->lack == LACKS_DATABASE;
+        if (old->is_hidden || without_primary >= score->notice) {
             return LIMIT_HIDDEN;
         }
     }
