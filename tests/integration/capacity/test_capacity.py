@@ -110,6 +110,7 @@ def test_a_dead_api_holds_nobody_up(group, mishap):
     {"kind": "answer", "status": 429, "retry_after": 1, "count": 3},
     {"kind": "answer", "status": 500}, {"kind": "lose_reply", "method": "PATCH"}, {"kind": "bloat"},
 ], ids=lambda m: str(m.get("status", m["kind"])))
+@pytest.mark.slow
 def test_a_mishap_loses_nothing(group, mishap):
     group.world.kubernetes("us-west-2", mishap=mishap)
     group.world.region("us-east-1", "refuse")

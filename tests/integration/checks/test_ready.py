@@ -90,6 +90,7 @@ def test_a_zone_that_cannot_be_read(group, world):
     wait_for(group, zone(), "pass")
 
 
+@pytest.mark.slow
 def test_after_a_move_it_is_read_again(group):
     """Right is now what the new region says."""
     wait_for(group, zone(), "pass")
@@ -105,6 +106,7 @@ def test_a_target_that_is_down(group, world):
     assert done.returncode == 3
 
 
+@pytest.mark.slow
 def test_a_quorum_that_goes_with_the_region(group):
     """Two of three nodes are enough now, and not once the active region's is gone as well."""
     assert rows(group)["quorum"]["result"] == "pass"

@@ -331,6 +331,7 @@ FORMS = {  # name: type, as it is written, what the spec says
 }
 
 
+@pytest.mark.slow
 def test_records_in_other_words(paged_group, world):
     """They are right, nobody rewrites them, and a move there and back is one like any other."""
     records = {}
@@ -354,6 +355,7 @@ def test_records_in_other_words(paged_group, world):
     wait_for_row(paged_group, f"zone {noctua.ZONE}", "pass")
 
 
+@pytest.mark.slow
 def test_another_ttl_is_a_warning(paged_group, world, receiver):
     """Until a repair, or a move, writes the spec's."""
     world.edit({"set": {"Name": f"{noctua.DOMAIN}.", "Type": "A", "TTL": 3600,
@@ -425,6 +427,7 @@ def test_a_health_check_that_is_taken_away(paged_group, world, receiver):
     assert world.dig(SHOP) == [noctua.ADDRESSES[OTHER]]
 
 
+@pytest.mark.slow
 def test_weighted_sets_have_one_ttl(paged_group, world):
     """Where there are others than the service's, it stays as it is: Route 53 would refuse the move."""
     describe_shop(paged_group, routing="weighted")

@@ -223,6 +223,7 @@ def test_accepted_change_forgotten(bare_group, tmp_path, world):
     [{"code": "Throttling"}, {"code": "PriorRequestNotComplete"}, {"status": 500}],
     ids=str,
 )
+@pytest.mark.slow
 def test_errors_are_waited_out(group, world, error):
     world.fault(kind="error", operation="change", count=2, **error)
     move(group)

@@ -27,6 +27,7 @@ def term_of(replica_set):
 
 @pytest.mark.real
 @pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.slow
 def test_voters_refuse_a_stale_candidate(tmp_path, version):
     """The test world's set must be as hard to promote in as a real one. A candidate wins only in a pause of the
     writes, and a busy machine makes such pauses now and then."""

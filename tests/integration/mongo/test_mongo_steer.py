@@ -173,6 +173,7 @@ def test_two_services_share_a_set(bare_group, world, tmp_path):
         assert wait_for_fence_row(group, "as it should be")["result"] == "pass"
 
 
+@pytest.mark.slow
 def test_an_unsteered_service_stays_without_a_primary(paged_group, world, receiver, tmp_path):
     """The service would use the same set in the other region, so no move can help."""
     group = paged_group

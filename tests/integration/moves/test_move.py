@@ -25,6 +25,7 @@ def test_region_dies_with_its_node(group, world):
 
 
 @pytest.mark.parametrize("mode", ["hang", "status:503", "reset"])
+@pytest.mark.slow
 def test_region_fails_in_another_way(group, world, mode):
     world.region(DEAD, mode)
     group.wait_for_active(NEW)

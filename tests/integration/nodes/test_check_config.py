@@ -133,6 +133,7 @@ def compare(node, slips):
         subprocess.run(["cp", "-a", kept, node.directory], check=True)
 
 
+@pytest.mark.slow
 def test_the_check_fails_where_the_start_does(tmp_path):
     with lone_node(tmp_path) as node:
         node.terminate()

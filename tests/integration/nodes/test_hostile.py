@@ -195,6 +195,7 @@ def test_wrong_frames_after_a_right_handshake(bare_group):
     assert group.wait_for_leader().status()["term"] == term
 
 
+@pytest.mark.slow
 def test_slow_handshakes_are_dropped(bare_group):
     """Connections that say nothing are ended by the node, on every TLS port."""
     node = bare_group.nodes["n1"]

@@ -58,6 +58,7 @@ def test_a_new_leader_repeats_nothing(bare_group, world, receiver):
     leader.start()
 
 
+@pytest.mark.slow
 def test_a_leader_that_dies_before_it_tells(tmp_path, world, receiver):
     with running_group(tmp_path / "group", world, noctua.Group.with_test_points) as group:
         group.wait_for_level()

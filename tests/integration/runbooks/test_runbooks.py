@@ -109,6 +109,7 @@ def test_a_long_run_pages_and_may_hold_moves(group):
     group.ctl("switchover", "nocturnal", "--to", "us-west-2", "--yes", "--wait", "40")
 
 
+@pytest.mark.slow
 def test_a_run_delays_no_move(group):
     group.world.kubernetes("us-east-1", object=APP, room=6)  # the two more never come
     command = [noctua.NOCTUACTL, "--endpoints", ",".join(n.api for n in group.nodes.values()),
