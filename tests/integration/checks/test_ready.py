@@ -99,6 +99,7 @@ def test_after_a_move_it_is_read_again(group):
     assert f"moved to {HOME} now" in group.ctl("ready", "nocturnal").stdout
 
 
+@pytest.mark.slow
 def test_a_target_that_is_down(group, world):
     world.region(OTHER, "refuse")
     wait_for(group, "target_healthy", "FAIL")
@@ -122,6 +123,7 @@ def test_what_is_not_there(group):
     assert done.returncode == 2 and "no region mars" in done.stderr
 
 
+@pytest.mark.slow
 def test_a_spec_that_changes_under_a_reading(group, world):
     """What was read belongs to the old one, and counts for nothing."""
     wait_for(group, zone(), "pass")

@@ -28,6 +28,7 @@ def release(group, **options):
 
 
 @pytest.mark.sanitizers
+@pytest.mark.slow
 def test_a_service_is_released(group, world):
     """The fence goes, everything keeps serving, nothing acts on it; then it may leave the spec."""
     assert len(marks(world)) == 1
@@ -54,6 +55,7 @@ def test_a_service_is_released(group, world):
     assert world.dig() == [noctua.ADDRESSES[HOME]]
 
 
+@pytest.mark.slow
 def test_a_released_service_is_taken_up_again(group, world):
     release(group)
     group.ctl("adopt", "nocturnal", "--yes", "--wait", "30", "--reason", "back")

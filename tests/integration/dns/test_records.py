@@ -450,6 +450,7 @@ def set_warnings(group):
     return [r["value"] for r in rows if r["what"] == "record sets" and r["result"] == "warning"]
 
 
+@pytest.mark.slow
 def test_a_set_of_others_that_gets_traffic(paged_group, world):
     """It gets its share after a move, too, wherever it leads."""
     canary = {"Name": f"{SHOP}.", "Type": "A", "TTL": 60, "SetIdentifier": "canary",

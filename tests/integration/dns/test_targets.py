@@ -21,6 +21,7 @@ def test_reply_lost_after_the_change_applied(group, world):
     assert world.dig() == [noctua.ADDRESSES[NEW]]
 
 
+@pytest.mark.slow
 def test_refused_second_attempt_while_the_first_landed(group, world):
     """The refusal of attempt 2 decides nothing: a read finds that attempt 1 did it."""
     first = world.fault(kind="delay", operation="change", count=1, client="close")
@@ -180,6 +181,7 @@ def test_foreign_change_before_a_move(group, world):
     assert world.dig() == [noctua.ADDRESSES[NEW]]
 
 
+@pytest.mark.slow
 def test_foreign_change_during_a_move_and_undone(group, world):
     held, hung = two_attempts(group, world)
     set_record(world, "198.51.100.7")
@@ -231,6 +233,7 @@ def test_errors_are_waited_out(group, world, error):
     assert len(world.effects()) == 2
 
 
+@pytest.mark.slow
 def test_dead_control_plane_released_and_settled(group, world):
     dead = world.fault(kind="dead")
     move(group)

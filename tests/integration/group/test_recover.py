@@ -213,6 +213,7 @@ def overrides_after_start(node):
     return overrides(node.group)
 
 
+@pytest.mark.slow
 def test_recover_shows_and_asks_before_it_changes_anything(node):
     before = files(node)
     shown = succeeds(node, "recover", "--show")

@@ -78,6 +78,7 @@ def effects_of(world, epoch):
 
 
 @pytest.mark.parametrize("point", POINTS)
+@pytest.mark.slow
 def test_leader_killed_at(group, world, point):
     epoch, _, to = standing(group)
     group.arm(point)
@@ -131,6 +132,7 @@ def test_leader_killed_while_it_releases(group, world, point):
 
 
 @pytest.mark.parametrize("point", ["before-switch", "after-switch"])
+@pytest.mark.slow
 def test_leader_killed_as_an_automatic_move_begins(group, world, point):
     """Before the beginning a new leader lets the move lapse and decides anew; afterwards it goes
     on with it."""
@@ -148,6 +150,7 @@ def test_leader_killed_as_an_automatic_move_begins(group, world, point):
     assert len(effects_of(world, epoch + 1)) == (0 if point == "before-switch" else 1)
 
 
+@pytest.mark.slow
 def test_leader_stopped_between_attempt_and_send(group, world):
     """A zombie: it holds a committed ATTEMPT, sleeps while another leader finishes the move and
     the service is moved back, wakes up, and may send what it had."""

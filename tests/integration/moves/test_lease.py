@@ -200,6 +200,7 @@ def test_a_release_is_an_operators_word(group):
     assert group.detail()["debts"] == []
 
 
+@pytest.mark.slow
 def test_without_a_quorum_it_runs_out(tmp_path):
     """The other endpoints hold their answer; this one can't."""
     with running_world(tmp_path / "world") as world, \
@@ -223,6 +224,7 @@ def compiled(directory):
 
 
 @pytest.mark.parametrize("language", ["python", "c"])
+@pytest.mark.slow
 def test_the_documented_writers(group, tmp_path, language):
     """They write in the active region, and stop there when the service leaves."""
     group.apply_spec(extra=f"      lease: {LEASE_S}s\n", confirm="1s")

@@ -34,6 +34,7 @@ def old_group(tmp_path, world):
         yield group
 
 
+@pytest.mark.slow
 def test_expired_certificates(old_group):
     group = old_group
     serve(group)

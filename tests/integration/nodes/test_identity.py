@@ -81,6 +81,7 @@ def test_node_of_another_group_is_refused(bare_group, tmp_path, world):
     group.wait_for_leader()
 
 
+@pytest.mark.slow
 def test_wiped_directory_under_its_old_name_is_refused(group):
     victim = next(n for n in group.nodes.values() if n is not group.wait_for_leader())
     victim.terminate()

@@ -351,6 +351,7 @@ def test_the_daemon_is_its_programs_runner(tmp_path):
 
 @pytest.mark.skipif(HUGE_PAGES.exists() and "[always]" in HUGE_PAGES.read_text(),
                     reason="one written byte may make 2 MB resident")
+@pytest.mark.slow
 def test_an_idle_node_touches_little_of_its_large_tables(tmp_path):
     """The state and the pollers' tables have room for the largest spec, about 100 MB in all. A node
     that clears or copies such a table whole makes it resident. An idle node has written to 6 MB."""
