@@ -1,7 +1,8 @@
 /* Maintains the ledger (core/ledger.h): the outages, backups and drills that `noctuactl report`
  * shows. state_apply calls ledger_follow after each accepted entry. The functions here read what
  * the entry has changed, and write nothing but the ledger. This file also applies the entry OUTAGE,
- * with which the leader ends an outage (invariant 45). */
+ * with which the leader ends an outage (invariant 45). If that entry says that `public_url` has
+ * stopped working, it also ends a person's rejection of the move. */
 #include <string.h>
 
 #include "apply.h"
