@@ -128,6 +128,13 @@ void task_on_proposed(void *context, enum error_code error, enum core_error answ
         task_end(task, 0);
         return;
     }
+    /* The step may have ended while the entry was on its way, for example because a person released
+     * it. The refusal then says nothing about the step, and must not replace the target's error. */
+    uint32_t service;
+    if (!task_locate(task, &service) || step_is_ended(task_step(task, service)->phase)) {
+        task_end(task, 0);
+        return;
+    }
     task_end_in_trouble(task, error != ERROR_OK ? error_text(error) : core_error_text(answer));
 }
 

@@ -367,6 +367,21 @@ TEST(test_a_pause_acts_between_steps, PLAYED) {
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
 }
 
+/* The outage's record takes the step's trouble as the reason why the move was held. */
+TEST(test_an_entry_that_comes_too_late_leaves_the_targets_error, PLAYED) {
+    struct scene *scene = *state;
+    begin_move(scene);
+    scene_fail_read(scene, scene_read(scene), ERROR_UNAVAILABLE, "AccessDenied");
+    pass_back_off(scene);
+    scene_answer(scene, scene_read(scene));
+    struct played_proposal *intent = scene_proposal(scene, COMMAND_INTENT);
+    assert_int_equal(group_choice(&scene->group, COMMAND_CANCEL, ""), CORE_OK);
+    scene_apply(scene, intent);
+    assert_int_equal(intent->answer, CORE_NOT_OPEN);
+    scene_tell(scene, intent, ERROR_OK);
+    assert_string_equal(executor_trouble(scene->executor, "nocturnal", DNS), "AccessDenied");
+}
+
 TEST(test_what_was_sent_goes_on_during_a_pause, PLAYED) {
     struct scene *scene = *state;
     struct played_request *sent = bring_to_sent(scene);
