@@ -25,6 +25,7 @@
 #define CHANCE_MS UINT64_C(30000)
 #define LONG_WAIT 4 /* a long wait lasts this many times `confirm` */
 #define STILL_BETTER_FACTOR 2
+#define NEWLY_BETTER_FACTOR 6
 
 /* The context of one run of the rule: the facts that it reads, and the ruling that it fills in. */
 struct judging {
@@ -466,9 +467,11 @@ static void allow_from_answering(const struct judging *j) {
                      !j->is->regions[to].is_voted_alive;
     /* A cold standby that has just been scaled up from zero has had too few probes to be rated as
      * unhealthy. So if the users' region has been failing many probes, an automatic move waits
-     * until the standby's error rate is clearly below that of the users' region. */
+     * until the standby's error rate is far below that of the users' region. The margin is twice
+     * the usual one, because a rate from few probes often dips below a limit by chance. */
     bool may_be_sick = j->move->mover == MOVER_NOCTUA && is_starting(j, to) && j->is->had_errors &&
-                       !is_clearly_better(j, to);
+                       j->is->regions[to].errors_percent * NEWLY_BETTER_FACTOR >
+                           j->is->regions[j->is->users].errors_percent;
     if (!is_steady(j, to) && (j->ruling->waived & REASON_BIT(why_unsteady(j, to))) == 0) {
         allow(j, ALLOW_PREPARING, why_unsteady(j, to));
     } else if (!j->move->has_all_copies) {

@@ -116,19 +116,25 @@ static enum reason find_failing_gate(const struct reading *r, uint32_t region,
     return is_destination && !r->knows_set ? REASON_NONE : find_set_lack(r, region, is_destination);
 }
 
-/* Returns the percentage of failed probes in the region, as the median of the nodes' reports. */
-static uint32_t find_errors_percent(const struct reading *r, uint32_t region) {
+/* Returns the percentage of failed probes in the region, as the median of the nodes' reports. A
+ * region that `has_just_started` has had so few probes that most nodes may have seen no failure by
+ * chance. For such a region, returns the worst share among the nodes that see it alive. */
+static uint32_t find_errors_percent(const struct reading *r, uint32_t region,
+                                    bool has_just_started) {
     uint64_t shares[NODE_MAX];
-    uint32_t count = 0;
+    uint32_t count = 0, worst = 0;
     for (uint32_t n = 0; n < r->state->node_count; n++) {
         const struct report *report = r->input->reports[n];
-        if (report != NULL && report->spec_index == r->state->spec_index &&
-            !r->state->nodes[n].expired &&
-            report->opinions[r->service][region].value != OPINION_UNKNOWN) {
-            shares[count++] = report->opinions[r->service][region].errors_percent;
+        const struct report_opinion *opinion =
+            report == NULL ? NULL : &report->opinions[r->service][region];
+        if (opinion != NULL && report->spec_index == r->state->spec_index &&
+            !r->state->nodes[n].expired && opinion->value != OPINION_UNKNOWN) {
+            shares[count++] = opinion->errors_percent;
+            bool is_worse = opinion->value != OPINION_DOWN && opinion->errors_percent > worst;
+            worst = is_worse ? opinion->errors_percent : worst;
         }
     }
-    return (uint32_t)value_at_rank(shares, count, count / 2);
+    return has_just_started ? worst : (uint32_t)value_at_rank(shares, count, count / 2);
 }
 
 /* Whether the leader can send users to the region by writing the latch, without changing a zone. */
@@ -164,6 +170,7 @@ static struct region_facts read_region(const struct reading *r, const struct sit
     bool is_cold = is_destination && region != is->users
                        ? capacity_rests_cold(r->state, r->service, region)
                        : destination_passes_as_cold(r->state, r->service, region);
+    bool has_just_started = is_cold && is_destination && !is->move.has_cut_over;
     return (struct region_facts){
         .gate = find_failing_gate(r, region, is_destination),
         .standing = standing_by_votes(r->state, r->service, region),
@@ -179,7 +186,8 @@ static struct region_facts read_region(const struct reading *r, const struct sit
         .was_lowered = execution->kind == EXECUTION_STANDBY && execution->to == region,
         /* The probes of a cold standby fail until it has started, so those failures don't count
          * towards its error rate. */
-        .errors_percent = is_cold && !is_alive ? 0 : find_errors_percent(r, region),
+        .errors_percent =
+            is_cold && !is_alive ? 0 : find_errors_percent(r, region, has_just_started),
     };
 }
 

@@ -170,6 +170,11 @@ RULE_MUTANTS = {
         "may_be_sick && !j->move->has_cut_over",
         "may_be_sick && false",
     ),
+    "few-probes-dip": clause(
+        "users are paused as soon as a cold standby's first error rates dip below the usual limit",
+        "errors_percent * NEWLY_BETTER_FACTOR >",
+        "errors_percent * ERRORS_BETTER_FACTOR >",
+    ),
     "dead-by-chance-without-dns": clause(
         "a region with errors that looks dead for a moment loses its store, although its users can't follow",
         "may_be_alive && !j->is->regions[to].can_get_users",

@@ -201,7 +201,9 @@ TEST(test_the_first_probes_of_a_cold_standby_must_be_clearly_better) {
     is.had_errors = is.regions[WEST].is_cold = true;
     is.regions[WEST].errors_percent = is.regions[EAST].errors_percent = 30;
     EXPECT(WEST, PREPARING, ERRORS);
-    is.regions[WEST].errors_percent = 10;
+    is.regions[WEST].errors_percent = 10; /* one of ten probes, which may be luck */
+    EXPECT(WEST, PREPARING, ERRORS);
+    is.regions[WEST].errors_percent = 5;
     EXPECT(WEST, ALL, NONE);
 
     begin(MOVER_ORDER, STANDING_SICK);

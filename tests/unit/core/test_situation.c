@@ -159,6 +159,20 @@ TEST(test_the_share_of_errors_is_the_median_of_the_nodes, PLAY) {
     assert_int_equal(read_facts(group)->regions[WEST].errors_percent, 20);
 }
 
+TEST(test_a_cold_standby_that_has_just_started_has_the_share_of_its_worst_node, PLAY) {
+    struct group *group = play_open(WITH_COLD);
+    play_failover(group);
+    play_vote(group, WEST, OPINION_UP);
+    group->reports[0]->opinions[0][WEST] =
+        (struct report_opinion){.value = OPINION_DOWN, .errors_percent = 100};
+    group->reports[1]->opinions[0][WEST] =
+        (struct report_opinion){.value = OPINION_UP, .errors_percent = 14};
+    group->reports[2]->opinions[0][WEST] = (struct report_opinion){.value = OPINION_UP};
+    assert_int_equal(read_facts(group)->regions[WEST].errors_percent, 14);
+    group->reports[0]->opinions[0][WEST] = (struct report_opinion){.value = OPINION_UP};
+    assert_int_equal(read_facts(group)->regions[WEST].errors_percent, 14);
+}
+
 TEST(test_copies_are_ready_only_by_a_reading, PLAY) {
     struct group *group = play_open(WITH_COPIES);
     assert_false(read_facts(group)->regions[WEST].has_copies);
