@@ -204,7 +204,7 @@ static const char *as_worst_check(struct cell *cell) {
                           field_u64(worst, "http_status"));
     }
     if (field_u64(worst, "failing_ms") != 0) { /* it is 0 if the check can't be made at all */
-        (void)text_append(cell->text, WORST_CHECK_SIZE, "%s%s", has_status ? " for " : " ",
+        (void)text_append(cell->text, WORST_CHECK_SIZE, " for %s",
                           DURATION_TEXT(worst, "failing_ms"));
     }
     return cell->text;

@@ -54,7 +54,7 @@ static int widest_word(const json_t *concerns) {
     return (int)widest;
 }
 
-/* "vetoed  reports: by alice until 04:10:00Z, "bad deploy": noctuactl unveto reports"; one about
+/* "vetoed  reports: by alice until 04:10:00 UTC, "bad deploy": noctuactl unveto reports"; one about
  * the group is a sentence: "NO QUORUM for 3m12s: ..." */
 static void print_concerns(const json_t *concerns, FILE *out) {
     int widest = widest_word(concerns);
@@ -128,6 +128,15 @@ static const char *automation_words(const json_t *document) {
     return observed == json_array_size(services) ? "only observes" : "on, except in mode observe";
 }
 
+static bool has_concern(const json_t *document, const char *word) {
+    const json_t *concerns = json_object_get(document, "concerns");
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(concerns); i++) {
+        has = has || text_equal(field_text(json_array_get(concerns, i), "word"), word);
+    }
+    return has;
+}
+
 void view_status(const json_t *document, FILE *out) {
     const json_t *nodes = json_object_get(document, "nodes");
     const char *leader = field_text(document, "leader");
@@ -142,7 +151,8 @@ void view_status(const json_t *document, FILE *out) {
     view_line(document, "caches", out);
     print_concerns(json_object_get(document, "concerns"), out);
     table_show(table_of(service_columns, document, "services"), out);
-    if (field_u64(nodes, "seen") < field_u64(nodes, "total")) {
+    if (field_u64(nodes, "seen") < field_u64(nodes, "total") &&
+        !has_concern(document, "too few observers")) {
         view_line(document, "outlook", out);
     }
     if (json_array_size(json_object_get(document, "services")) == 0) {

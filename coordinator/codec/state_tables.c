@@ -117,6 +117,7 @@ DEFINE_TABLE(execution_table, struct execution, execution,
     ROW_BOOL(struct execution, has_evidence),
     ROW_BOOL(struct execution, hands_over),
     ROW_BOOL(struct execution, has_untouched_zones),
+    ROW_BOOL(struct execution, is_turn_rejected),
 );
 
 static DEFINE_TABLE(debt_table, struct debt, debt,

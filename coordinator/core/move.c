@@ -207,7 +207,8 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
     } gates[] = {
         {GATE_AUTOMATION, state->halted},
         {GATE_PAUSED, state_override(state, OVERRIDE_PAUSE, s->name, NULL) != NULL},
-        {GATE_VETOED, state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL},
+        {GATE_VETOED, state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL ||
+                          execution->is_turn_rejected},
         {GATE_TARGET_MAINTENANCE,
          under_maintenance(state, service, region) || under_maintenance(state, service, users)},
         {GATE_TARGET_READY, !destination_has_room(state, service, region)},

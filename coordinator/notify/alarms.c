@@ -93,7 +93,7 @@ static void note_concern(void *context, const struct concern *concern) {
     bool of_service = concern->service != NONE_INDEX;
     bool of_region = of_service && concern->region < state->spec.region_count;
     char line[PAGER_DETAIL_SIZE];
-    concern_line(round->facts, concern, line, sizeof line);
+    size_t statement_length = concern_line(round->facts, concern, line, sizeof line);
     const struct incident_cause cause = {
         .alarm = concern->alarm,
         .service = of_service ? state->services[concern->service].name : "",
@@ -104,6 +104,7 @@ static void note_concern(void *context, const struct concern *concern) {
         .news = concern->news,
         .announces = concern->announces,
         .line = line,
+        .statement_length = statement_length,
     };
     incidents_note(&round->alarms->incidents, &cause, round->facts->now_ms);
     if (of_service && is_in_upgrade(round->alarms, round->facts->now_ms)) {
@@ -239,8 +240,9 @@ uint32_t alarms_test(struct alarms *alarms, const char *actor, uint64_t for_ms,
         (void)TEXT_APPEND(detail, "%s tests the pager. The alarm resolves itself after %s", actor,
                           text_from_duration_ms(for_ms, time));
         alarms->test_end_ms = clock_boottime_ms(alarms->clock) + for_ms;
-        pager_begin_again(alarms->pager, &key, detail);
+        pager_begin_again(alarms->pager, &key, detail, NULL);
         pager_send(alarms->pager);
+        incident_memory_save(alarms); /* a restarted node must still resolve the page */
     }
     struct pager_answer got[INCIDENT_RECEIVER_COUNT];
     uint32_t count = pager_answers(alarms->pager, &key, got);

@@ -103,7 +103,7 @@ static void replace_text(struct buffer *last, struct buffer *text) {
     buffer_init(text, 0);
 }
 
-static void save_on_disk(struct alarms *alarms) {
+void incident_memory_save(struct alarms *alarms) {
     struct incident_memory *memory = &alarms->memory;
     struct buffer text;
     struct error error;
@@ -153,7 +153,7 @@ static void share_with_followers(struct alarms *alarms, const struct facts *fact
 }
 
 void incident_memory_save_and_share(struct alarms *alarms, const struct facts *facts) {
-    save_on_disk(alarms);
+    incident_memory_save(alarms);
     if (facts->leads) {
         share_with_followers(alarms, facts);
     }

@@ -2,6 +2,7 @@
  * tells the pager when an incident begins and ends (see notify/incidents.h). */
 #include "notify/incidents.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,8 +13,9 @@
 
 #define OUTAGE_GAP_MS 10000 /* an outage ends after this long without a cause */
 #define JUST_STARTED_MS 20000
-/* The limit for names in a page's text; the field `services` has all names. */
-#define NAMES_MAX_BYTES 560
+/* The limits for the parts of a region's page; the field `services` has all names. */
+#define EXAMPLE_MAX_BYTES 300
+#define NAMES_END_BYTES 540
 
 enum watch_phase {
     WATCH_WAITS,   /* waits for page_after_ms, or for more services of its region */
@@ -47,6 +49,7 @@ struct watch {
     uint64_t grouped_ms; /* when its region's incident began */
     uint64_t few_ms;     /* since when that incident has had few services; 0 if it has many */
     char line[PAGER_DETAIL_SIZE];
+    size_t statement_length;
 };
 
 void incidents_init(struct incidents *incidents, struct pager *pager, uint64_t now_ms) {
@@ -155,6 +158,12 @@ static bool is_silenced(const struct incidents *incidents, const struct outage_m
     return cause->told_once && outage->was_paged && (own == NULL || !own->is_only_page);
 }
 
+static void keep_line(struct watch *watch, const struct incident_cause *cause) {
+    watch->announces = cause->announces;
+    watch->statement_length = cause->statement_length;
+    (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
+}
+
 void incidents_note(struct incidents *incidents, const struct incident_cause *cause,
                     uint64_t now_ms) {
     if (cause->region[0] != '\0') {
@@ -165,10 +174,12 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
     }
     struct watch *watch = note_watch(incidents, cause->alarm, cause->service, now_ms);
     watch->told_once = cause->told_once;
-    if (watch->phase == WATCH_ALONE && cause->news > watch->news) {
+    bool stays = watch->phase == WATCH_ALONE ||
+                 (watch->phase == WATCH_GROUPED && text_equal(watch->region, cause->region));
+    if (stays && cause->news > watch->news) {
         watch->has_news = watch->is_due = true;
         watch->news = cause->news;
-        (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
+        keep_line(watch, cause);
     }
     if (watch->is_due) {
         return;
@@ -188,9 +199,8 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
     }
     watch->due_ms = watch->due_ms == 0 ? now_ms : watch->due_ms;
     watch->is_crowded = cause->is_crowded;
-    watch->announces = cause->announces;
     (void)TEXT_COPY(watch->region, cause->region);
-    (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
+    keep_line(watch, cause);
 }
 
 void incidents_skip(struct incidents *incidents, enum alarm alarm) {
@@ -237,18 +247,37 @@ static struct crowd crowd_of(const struct incidents *incidents, const struct wat
     return crowd;
 }
 
-/* Adds the waiting services to their region's incident, and pages with a text such as "us-east-1, 7
- * services: a, b, ...; noctuactl status". */
+/* Returns the service whose text stands for all in the region's page: the first that has news or
+ * announces a move, or else the first of all. */
+static const struct watch *find_example(const struct incidents *incidents,
+                                        const struct crowd *crowd) {
+    const struct watch *watch, *example = NULL;
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (belongs_to_crowd(watch, crowd) &&
+            (example == NULL ||
+             watch->has_news + 2 * watch->announces > example->has_news + 2 * example->announces)) {
+            example = watch;
+        }
+    }
+    assert(example != NULL);
+    return example;
+}
+
+/* Adds the waiting services to their region's incident, and pages with a text such as "7 services:
+ * us-east-1 is down. a moves to us-west-2 in 30s. This concerns a, b, ...; noctuactl status". */
 static void begin_region_incident(struct incidents *incidents, const struct crowd *crowd,
                                   uint64_t now_ms) {
+    const struct watch *example = find_example(incidents, crowd);
     struct buffer names;
     char detail[PAGER_DETAIL_SIZE] = "";
     struct watch *watch;
     uint32_t count = crowd->grouped_count + crowd->waiting_count;
     uint32_t named_count = 0;
-    bool announces = false;
+    bool is_cut = example->statement_length > EXAMPLE_MAX_BYTES;
     buffer_init(&names, 0);
-    (void)TEXT_APPEND(detail, "%s, %u services:", crowd->region, count);
+    (void)TEXT_APPEND(detail, "%u services: %.*s%s. The alarm is about %s, for", count,
+                      is_cut ? EXAMPLE_MAX_BYTES : (int)example->statement_length, example->line,
+                      is_cut ? ".." : "", crowd->region);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
         if (!belongs_to_crowd(watch, crowd)) {
             continue;
@@ -257,25 +286,26 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
         if (pager_known(incidents->pager, &watch->key) == INCIDENT_UNTOLD) {
             pager_end(incidents->pager, &watch->key);
         }
-        announces = announces || watch->announces;
         watch->phase = WATCH_GROUPED;
+        watch->has_news = false;
         watch->grouped_ms = crowd->grouped_count > 0 ? crowd->grouped_ms : now_ms;
         buffer_append_format(&names, "%s%s", names.size_bytes == 0 ? "" : " ", watch->key.subject);
-        if (strlen(detail) < NAMES_MAX_BYTES) {
+        if (strlen(detail) < NAMES_END_BYTES) {
             (void)TEXT_APPEND(detail, "%s %s", named_count++ == 0 ? "" : ",", watch->key.subject);
         }
     }
     if (named_count < count) {
         (void)TEXT_APPEND(detail, " and %u more", count - named_count);
     }
-    if (announces) {
+    if (example->announces) {
         /* A veto of all services would also block the failovers out of other regions. */
-        (void)TEXT_APPEND(detail, ". Automatic moves are about to begin. To stop them: %s",
-                          ADVICE(maintenance, crowd->region));
+        (void)TEXT_APPEND(detail, ". To stop the moves: %s", ADVICE(maintenance, crowd->region));
+    } else if (crowd->key.alarm == ALARM_APPROVAL_WANTED) {
+        (void)TEXT_APPEND(detail, "; %s", ADVICE(approve_from, crowd->region));
     } else {
         (void)TEXT_APPEND(detail, "; %s", ADVICE(status));
     }
-    pager_begin(incidents->pager, &crowd->key, detail, names.failed ? NULL : names.data);
+    pager_begin_again(incidents->pager, &crowd->key, detail, names.failed ? NULL : names.data);
     buffer_finish(&names);
 }
 
@@ -345,8 +375,11 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
     } else if (watch->phase == WATCH_GROUPED) {
         split_off_if_few_remain(incidents, watch, now_ms);
     }
-    if (watch->has_news) {
-        pager_begin_again(incidents->pager, &watch->key, watch->line);
+    if (watch->has_news && watch->phase == WATCH_GROUPED) {
+        struct crowd crowd = crowd_of(incidents, watch);
+        begin_region_incident(incidents, &crowd, now_ms);
+    } else if (watch->has_news) {
+        pager_begin_again(incidents->pager, &watch->key, watch->line, NULL);
         watch->has_news = false;
     } else if (watch->phase == WATCH_ALONE) {
         pager_begin(incidents->pager, &watch->key, watch->line, NULL);
@@ -377,11 +410,14 @@ struct ending {
     const struct incidents *incidents;
     bool (*is_over)(void *context, const struct incident_key *key);
     void *context;
+    uint64_t now_ms;
 };
 
 static void end_if_over(void *context, const struct incident *incident) {
     const struct ending *ending = context;
     if (incident->holds && !has_cause(ending->incidents, &incident->key) &&
+        pager_note_gone(ending->incidents->pager, &incident->key, ending->now_ms) >=
+            INCIDENTS_GONE_MS &&
         ending->is_over(ending->context, &incident->key)) {
         pager_end(ending->incidents->pager, &incident->key);
     }
@@ -390,7 +426,7 @@ static void end_if_over(void *context, const struct incident *incident) {
 void incidents_settle(struct incidents *incidents, uint64_t now_ms,
                       bool (*is_over)(void *context, const struct incident_key *key),
                       void *context) {
-    struct ending ending = {incidents, is_over, context};
+    struct ending ending = {incidents, is_over, context, now_ms};
     struct watch *watch;
     forget_ended_causes(incidents, now_ms);
     TAILQ_FOREACH(watch, &incidents->watches, link) {

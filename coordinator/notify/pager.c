@@ -2,6 +2,7 @@
  * notify/pager.h). */
 #include "notify/pager.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,6 +47,7 @@ struct page {
     char detail[PAGER_DETAIL_SIZE];
     char *services;    /* NULL: none */
     uint64_t again_ms; /* when the beginning is sent again; 0: never */
+    uint64_t gone_ms;  /* since when the open incident has had no cause; 0: it has one */
     struct delivery deliveries[INCIDENT_RECEIVER_COUNT];
 };
 
@@ -159,8 +161,12 @@ static json_t *body_of(const struct delivery *delivery) {
     char summary[SUMMARY_SIZE];
     (void)snprintf(key, sizeof key, "%s/%s%s%s", pager->cluster, alarm_word(alarm),
                    whose[0] == '\0' ? "" : "/", whose);
-    (void)snprintf(summary, sizeof summary, "%s: %s (%s)%s%s", pager->cluster, alarm_doc(alarm),
-                   pager->node, detail[0] == '\0' ? "" : ": ", detail);
+    if (alarm_judge(alarm) == ALARM_BY_ONE || page->detail[0] == '\0') {
+        (void)snprintf(summary, sizeof summary, "%s: %s (%s)%s%s", pager->cluster, alarm_doc(alarm),
+                       pager->node, detail[0] == '\0' ? "" : ": ", detail);
+    } else {
+        (void)snprintf(summary, sizeof summary, "%s: %s", pager->cluster, detail);
+    }
     (void)text_clean(summary); /* the receiver refuses text that isn't UTF-8 */
     return delivery->receiver == INCIDENT_PAGERDUTY ? pagerduty_body(delivery, key, summary)
                                                     : webhook_body(delivery, key, summary);
@@ -347,9 +353,10 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     bool was_begun = page->edition != 0;
     bool is_same =
         services == NULL || (page->services != NULL && text_equal(services, page->services));
-    if (was_begun && page->incident.holds && is_same) {
+    if (was_begun && page->incident.holds && is_same && page->gone_ms == 0) {
         return;
     }
+    page->gone_ms = 0;
     for (size_t r = 0; was_begun && r < INCIDENT_RECEIVER_COUNT; r++) {
         tell_again(&page->deliveries[r]);
     }
@@ -382,12 +389,20 @@ void pager_inherit(struct pager *pager, const struct incident *incident) {
     }
 }
 
-void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail) {
+void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail,
+                       const char *services) {
     struct page *page = find_or_add_page(pager, key);
     if (page != NULL) {
         page->incident.holds = false; /* makes pager_begin take the new text; no end is sent */
-        pager_begin(pager, key, detail, NULL);
+        pager_begin(pager, key, detail, services);
     }
+}
+
+uint64_t pager_note_gone(struct pager *pager, const struct incident_key *key, uint64_t now_ms) {
+    struct page *page = find_page(pager, key);
+    assert(page != NULL);
+    page->gone_ms = page->gone_ms == 0 ? now_ms : page->gone_ms;
+    return now_ms - page->gone_ms;
 }
 
 void pager_end(struct pager *pager, const struct incident_key *key) {

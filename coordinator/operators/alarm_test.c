@@ -37,18 +37,12 @@ void operator_alarm_test_begin(struct operator_request *request) {
     const struct operator_calls *calls = &request->server->calls;
     struct facts facts;
     (calls->shown_facts != NULL ? calls->shown_facts : calls->facts)(calls->context, &facts);
-    uint32_t node = state_find_node_name(facts.state, wanted->node);
     if (!request_has_role(request, ROLE_OPERATOR, "alarm test")) {
         return;
     }
     if (wanted->for_ms > TEST_MAX_MS) {
         request_fail(request, EXIT_CODE_USAGE, "MALFORMED", "--for is one hour at most");
-    } else if (text_equal(wanted->node, facts.node)) {
+    } else if (pass_is_for_here(request, &facts, wanted->node)) {
         answer_here(request);
-    } else if (node == NONE_INDEX) {
-        request_fail_node(request, &facts, wanted->node);
-    } else if (!pass_to(request, facts.state->nodes[node].id) && !pass_on(request, &facts)) {
-        request_fail(request, EXIT_CODE_UNREACHABLE, "NO_LINK", "%s has no link to %s", facts.node,
-                     wanted->node);
     }
 }

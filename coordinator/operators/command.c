@@ -10,6 +10,8 @@
 #include "base/text.h"
 #include "core/clocks.h"
 #include "explain/course.h"
+#include "explain/operation.h"
+#include "explain/words.h"
 #include "explain/documents.h"
 #include "explain/preview.h"
 #include "server_private.h"
@@ -144,21 +146,16 @@ static bool veto_is_too_late(struct operator_request *request, const struct fact
         course_may_be_replaced(facts->state, service)) {
         return false;
     }
-    const char *running = "it";
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        if (!step_is_ended(execution->steps[i].phase)) {
-            running = execution->steps[i].name;
-            break;
-        }
-    }
     char began[CLOCK_TEXT_SIZE];
-    (void)clock_format_utc(execution->start_wall_ms, began);
+    bool may_stop = operation_may_be_cut_short(&facts->state->services[service]);
     struct answer answer = {.exit_code = EXIT_CODE_REFUSED,
                             .error_code = "TOO_LATE",
                             .document = document_explain(facts, service, NULL),
                             .index = facts->state->applied_index};
-    answer_say(&answer, "too late: epoch %" PRIu64 " began %.8s; %s running. Try: %s",
-               execution->epoch, began + 11, running, ADVICE(cancel, c->service));
+    answer_say(&answer, "too late: epoch %" PRIu64 " began at %s. %s: %s", execution->epoch,
+               document_clock(execution->start_wall_ms, began),
+               may_stop ? "To stop it" : "It has already moved a part of the service. To follow it",
+               may_stop ? ADVICE(cancel, c->service) : ADVICE(watch, c->service));
     request_answer(request, &answer);
     return true;
 }
@@ -268,11 +265,11 @@ static bool complete_choice(struct operator_request *request, const struct facts
     }
     struct course course;
     bool turns = course_judge(facts, service, &course) && course.turn_to != NONE_INDEX;
-    if (request->command->kind == COMMAND_REJECT && turns) {
+    if (request->command->kind == COMMAND_REJECT && turns && !s->execution.is_ruled) {
         return request_fail(request, EXIT_CODE_REFUSED, "NOT_SUSPECTED",
-                            "only a proposed failover can be rejected. To hold the undo or the "
-                            "redirection: %s. To end the move: %s",
-                            ADVICE(veto, s->name), ADVICE(cancel, s->name));
+                            "this move began under an older version, so its undo or redirection "
+                            "can't be rejected. To hold that: %s",
+                            ADVICE(veto, s->name));
     }
     if (request->command->kind == COMMAND_APPROVE && c->to[0] == '\0') {
         uint32_t to = turns ? course.turn_to : preview_choose_destination(facts, service);

@@ -55,7 +55,7 @@ static const struct {
                           NULL, ""},
     [CORE_IN_PROGRESS] = {EXIT_CODE_REFUSED, "Wait for it (", advice_watch, "), or cancel it"},
     [CORE_NOT_OPEN] = {EXIT_CODE_REFUSED, "It may have ended: ", advice_history, ""},
-    [CORE_TOO_LATE] = {EXIT_CODE_REFUSED, "Try: ", advice_cancel, ""},
+    [CORE_TOO_LATE] = {EXIT_CODE_REFUSED, "The choices: ", advice_explain, ""},
     [CORE_BEGIN_EXPIRED] = {EXIT_CODE_REFUSED, "The move will be decided again", NULL, ""},
     [CORE_PHASE] = {EXIT_CODE_REFUSED, "See the steps: ", advice_status, ""},
     [CORE_NEEDS] = {EXIT_CODE_REFUSED, "See the steps: ", advice_status, ""},

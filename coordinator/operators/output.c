@@ -55,19 +55,11 @@ void operator_output_begin(struct operator_request *request) {
     const struct operator_calls *calls = &request->server->calls;
     struct facts facts;
     (calls->shown_facts != NULL ? calls->shown_facts : calls->facts)(calls->context, &facts);
-    uint32_t node = state_find_node_name(facts.state, wanted->node);
     /* A viewer may not read the output, because a program may print a secret. */
     if (!request_has_role(request, ROLE_OPERATOR, "a program's output")) {
         return;
     }
-    if (text_equal(wanted->node, facts.node)) {
+    if (pass_is_for_here(request, &facts, wanted->node)) {
         answer_from_disk(request, &facts);
-    } else if (node == NONE_INDEX) {
-        request_fail_node(request, &facts, wanted->node);
-    } else if (!pass_to(request, facts.state->nodes[node].id) && !pass_on(request, &facts)) {
-        request_fail(
-            request, EXIT_CODE_UNREACHABLE, "NO_LINK",
-            "the output is on %s, and %s has no link to it: start %s, or name it in --endpoints",
-            wanted->node, facts.node, wanted->node);
     }
 }

@@ -90,6 +90,22 @@ bool pass_on(struct operator_request *request, const struct facts *facts) {
            pass_to(request, facts->leader_id);
 }
 
+bool pass_is_for_here(struct operator_request *request, const struct facts *facts,
+                      const char *name) {
+    uint32_t node = state_find_node_name(facts->state, name);
+    if (text_equal(name, facts->node)) {
+        return true;
+    }
+    if (node == NONE_INDEX) {
+        request_fail_node(request, facts, name);
+    } else if (!pass_to(request, facts->state->nodes[node].id) && !pass_on(request, facts)) {
+        request_fail(request, EXIT_CODE_UNREACHABLE, "NO_LINK",
+                     "%s has no link to %s: start %s, or name it in --endpoints", facts->node, name,
+                     name);
+    }
+    return false;
+}
+
 static void take_answer(struct operator_server *server, uint64_t from, const uint8_t *bytes,
                         size_t size_bytes) {
     Noctua__PassedReply *answer = noctua__passed_reply__unpack(NULL, size_bytes, bytes);

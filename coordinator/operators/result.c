@@ -316,6 +316,13 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
         }
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__REJECT:
+        if (s->execution.is_turn_rejected && execution_is_open(&s->execution)) {
+            answer_say(answer,
+                       "rejected: the move of %s keeps waiting for %s. If the trouble there "
+                       "changes, Noctua decides anew.",
+                       s->name, document_region_name(state, s->execution.to));
+            break;
+        }
         answer_say(answer, "rejected: %s won't fail over by itself %s. Nothing was sent.", s->name,
                    state_has(state, FEATURE_WORSE_OUTAGES) &&
                            !errors_became_death(state, service) &&

@@ -155,6 +155,10 @@ void request_abandon(struct operator_request *request);
  * possible, and leave the answer to the caller. request->pass_error may have the reason. */
 bool pass_on(struct operator_request *request, const struct facts *facts);
 bool pass_to(struct operator_request *request, uint64_t node_id);
+/* For a request that only the node `name` can answer. Returns true if that is this node. Otherwise
+ * passes the request to that node, directly or through the leader, or refuses it. */
+bool pass_is_for_here(struct operator_request *request, const struct facts *facts,
+                      const char *name);
 /* Sends an encoded Reply back to the node that passed the client's request on. An empty Reply makes
  * that node close its connection to noctuactl. */
 void pass_send_reply(struct operator_client *client, const uint8_t *bytes, size_t size_bytes);

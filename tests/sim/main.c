@@ -27,7 +27,7 @@ static const char help[] =
     "[--small]\n"
     "                  [--set] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
     "                  [--wild] [--loss] [--all-pairs] [--random-rule] [--without-standings]\n"
-    "                  [--nights] [--plain] [--level N] [--limits] [--trace-all]\n"
+    "                  [--nights] [--plain] [--on-call] [--level N] [--limits] [--trace-all]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -46,6 +46,7 @@ static const char help[] =
     "--nights: regions fail at random, and the score judges by what users get. With --plain home\n"
     "only dies, or nothing happens. --level keeps the group at that feature level. --limits lists\n"
     "every fault, also those that a limit forces. --trace-all adds the nodes' logs to the trace.\n"
+    "--on-call: in each night, somebody types the command of the newest page.\n"
     "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
     "--staged: in each world people and faults bring one moment about, again and again.\n"
     "Ctrl-C ends a run after the worlds that have begun, with its table; a second one at once.\n"
@@ -336,6 +337,7 @@ int main(int argc, char **argv) {
         {"random-rule", no_argument, NULL, 'r'},
         {"nights", no_argument, NULL, 'N'},
         {"plain", no_argument, NULL, 'P'},
+        {"on-call", no_argument, NULL, 'O'},
         {"level", required_argument, NULL, 'l'},
         {"limits", no_argument, NULL, 'I'},
         {"trace-all", no_argument, NULL, 'V'},
@@ -418,6 +420,9 @@ int main(int argc, char **argv) {
             break;
         case 'P':
             options.is_plain = true;
+            break;
+        case 'O':
+            options.has_on_call = true;
             break;
         case 'l':
             options.level = level_of(optarg);

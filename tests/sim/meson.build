@@ -88,6 +88,7 @@ sim_sources = files(
   'people/members.c',
   'people/people.c',
   'people/people_on_call.c',
+  'people/typing.c',
   'rerun.c',
   'set/faults.c',
   'set/forced.c',

@@ -84,6 +84,7 @@ struct sim_options {
     bool of_ready;          /* ready.h */
     bool of_loss;           /* loss.h */
     bool of_night;          /* night.h */
+    bool has_on_call;       /* a night in which somebody types what the pages say */
     bool is_plain;          /* a night in which home only dies, or nothing happens */
     bool lists_limits; /* a line for every fault of a night, also for one that a limit forces */
     uint32_t level;    /* at which the group begins; 0: drawn, or in a night the newest real one */
@@ -174,6 +175,7 @@ struct sim {
     uint64_t lease_ms, confirm_ms, cooldown_ms;
     uint32_t max_moves; /* in an hour */
     bool faults_on;
+    bool must_be_accepted;     /* the command that people_ask gets is Noctua's own advice */
     uint32_t unwished;         /* what operators never do here, a bit an enum people_wish */
     uint32_t oldest_level;     /* feature level of all nodes in the beginning */
     uint64_t errors_window_ms; /* of `errors`, at least; a slow check gets more */
@@ -426,6 +428,9 @@ void people_ask_for(struct sim *sim, enum people_wish wish, uint32_t service);
 /* An admin asks for a move of service 0 to the region, or sets or ends its maintenance. He skips no
  * gate, and changes no plan. */
 void people_order(struct sim *sim, enum people_wish wish, uint32_t region);
+/* typing.c: some seconds after each new page, types its command. */
+void people_type_newest_page(struct sim *sim);
+#define ADVICE_IS_ACCEPTED "a command that Noctua advises is accepted"
 /* Of service 0's move. */
 void people_cancel(struct sim *sim);
 void people_release_step(struct sim *sim);

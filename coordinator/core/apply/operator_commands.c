@@ -360,6 +360,12 @@ enum core_error apply_reject(struct apply *a) {
         return error;
     }
     struct service *s = &a->state->services[service];
+    uint32_t turn_to = move_turn_destination(a->state, service);
+    if (s->execution.is_ruled && turn_to != NONE_INDEX && !move_turn_only_ends(s, turn_to)) {
+        s->execution.is_turn_rejected = true;
+        event_add_service(a, EVENT_REJECTED, service);
+        return CORE_OK;
+    }
     if (!s->suspect.open) {
         return CORE_NOT_SUSPECTED;
     }

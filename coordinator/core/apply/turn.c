@@ -28,6 +28,10 @@ enum core_error apply_ruling(struct apply *a) {
         c->ruling.chosen >> state->spec.region_count != 0) {
         return CORE_NO_REGION;
     }
+    if (c->ruling.to != s->ruling.to ||
+        (s->ruling.reason == REASON_ERRORS && c->ruling.reason != REASON_ERRORS)) {
+        s->execution.is_turn_rejected = false; /* the person has answered another question */
+    }
     s->ruling = c->ruling;
     if (s->execution.is_ruled && s->ruling.to == s->execution.to) {
         /* The trouble for which a person has approved a turn is over. */
@@ -42,6 +46,7 @@ enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to) {
     if (!move_may_turn_to(a->state, service, to)) {
         return CORE_NO_REGION;
     }
+    execution->is_turn_rejected = false;
     execution->approved_to = to;
     memcpy(execution->approved_by, a->command->origin.actor, sizeof execution->approved_by);
     return CORE_OK;

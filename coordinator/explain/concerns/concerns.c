@@ -355,22 +355,31 @@ bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t ser
     return service == NONE_INDEX || !lacks_facts_for_alarm(facts, alarm, service);
 }
 
-void concern_line(const struct facts *facts, const struct concern *concern, char *line,
-                  size_t size) {
+size_t concern_line(const struct facts *facts, const struct concern *concern, char *line,
+                    size_t size) {
     const char *name = service_name(facts, concern);
     char end[2 * CONCERN_TEXT_SIZE] = "";
-    if (concern->may_move) {
-        (void)TEXT_APPEND(end, ". When that changes, it can move at any moment");
-    }
-    if (concern->announces) {
+    bool has_purpose = concern->purpose != NULL && concern->purpose[0] != '\0' &&
+                       concern->page[0] != '\0' &&
+                       text_equal(concern->sentence + concern->command_offset, concern->command);
+    if (concern->announces || has_purpose) {
         (void)TEXT_APPEND(end, "%s", concern->sentence + concern->statement_length);
     } else if (concern->command[0] != '\0') {
         (void)TEXT_APPEND(end, "; %s", concern->command);
     }
     bool has_end = strlen(end) + strlen(name) < size;
-    (void)snprintf(line, size - (has_end ? strlen(end) : 0), "%s%s%s", name,
-                   name[0] == '\0' ? "" : ": ", concern->text);
-    (void)text_append(text_clean(line), size, "%s", has_end ? end : "");
+    size_t room = size - (has_end ? strlen(end) : 0);
+    if (concern->page[0] != '\0') {
+        (void)snprintf(line, room, "%s", concern->page);
+    } else if (alarm_judge(concern->alarm) == ALARM_BY_ONE) {
+        (void)snprintf(line, room, "%s", concern->text); /* the pager adds the alarm's words */
+    } else {
+        (void)snprintf(line, room, "%s%s%s: %s", name, name[0] == '\0' ? "" : ": ",
+                       alarm_doc(concern->alarm), concern->text);
+    }
+    size_t length = strlen(text_clean(line));
+    (void)text_append(line, size, "%s", has_end ? end : "");
+    return length;
 }
 
 const char *concern_level_text(enum concern_level level) {

@@ -106,9 +106,20 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
         if (!errors_may_move_service(state, service) && !execution_is_moving(&s->execution)) {
             concern_say(concern->text,
                         ", but errors move the service only if the check has `errors`");
-            (void)outage_find_switchover(facts, service, to, concern->command);
+            char doubt[CONCERN_TEXT_SIZE] = "";
+            if (outage_say_doubt(facts, service, doubt)) {
+                concern_say(concern->text, "; %s", doubt);
+            } else {
+                (void)outage_find_switchover(facts, service, to, concern->command);
+            }
         }
     }
+    concern_say(concern->page, "%s has errors, and %s: %s", s->name,
+                execution_is_moving(&s->execution)        ? "its move is under way"
+                : to == NONE_INDEX                        ? "no move would help"
+                : errors_may_move_service(state, service) ? "a failover may follow"
+                                                          : "moves only if you order it",
+                concern->text);
     concern_say(concern->sentence, "%s has errors: %.300s", s->name, concern->text);
     concern_offer(concern, "Next", concern->command);
     return true;

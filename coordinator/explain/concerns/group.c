@@ -254,6 +254,7 @@ bool concern_few_observers(const struct facts *facts, uint32_t group, struct con
         return false;
     }
     char scope[CONCERN_TEXT_SIZE];
+    concern->is_expected_after_failover = true;
     concern_say(concern->text, "to vote an active region down, so no failover%s starts by itself",
                 outage_scope_of_missing_votes(facts, true, scope));
     say_silent_nodes(facts, ". Silent: ", concern->text);
@@ -272,7 +273,7 @@ static bool is_forgotten(const struct facts *facts, const struct override *overr
 
 /* Fills in the concern about an override, which is a veto, a pause or maintenance. The concern's
  * command is the one that ends the override. Its text says who ordered the override, until when and
- * why, for example: by alice until 04:10:00Z, "bad deploy" */
+ * why, for example: by alice until 04:10:00 UTC, "bad deploy" */
 static void describe_override(const struct facts *facts, const struct override *override,
                               struct concern *concern) {
     bool of_all = override->service[0] == '\0';
@@ -288,17 +289,14 @@ static void describe_override(const struct facts *facts, const struct override *
     if (override->reason[0] != '\0') {
         concern_say(concern->text, ", \"%s\"", override->reason);
     }
+    (void)document_end_command(override, concern->command);
     if (override->kind == OVERRIDE_MAINTENANCE) {
-        concern_advise(concern, ADVICE(unmaintenance, override->region, override->service));
         concern_say(concern->sentence, "%s is in maintenance until %s.", override->region, until);
-        return;
+    } else {
+        concern_say(concern->sentence, "A %s blocks every move of %s until %s.",
+                    override_kind_text(override->kind), of_all ? "all services" : override->service,
+                    until);
     }
-    bool is_veto = override->kind == OVERRIDE_VETO;
-    const char *end = is_veto ? (of_all ? advice_unveto_all : advice_unveto)
-                              : (of_all ? advice_resume_all : advice_resume);
-    concern_advise(concern, ADVICE_ROW(end, override->service));
-    concern_say(concern->sentence, "A %s blocks every move of %s until %s.",
-                is_veto ? "veto" : "pause", of_all ? "all services" : override->service, until);
 }
 
 static bool override_holds(const struct facts *facts, uint32_t index, enum override_kind kind,

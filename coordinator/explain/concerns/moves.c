@@ -86,7 +86,7 @@ static bool describe_if_stopped(const struct facts *facts, uint32_t service,
         execution->to == s->active) {
         concern_advise_on_failed_step(facts, service, step, concern);
     } else {
-        concern_advise(concern, ADVICE(status, s->name));
+        concern_advise(concern, half_moved ? ADVICE(explain, s->name) : ADVICE(status, s->name));
     }
     return true;
 }
@@ -132,8 +132,9 @@ static void say_why_step_waits(const struct facts *facts, const struct service *
         concern_say(concern->text, "%s. The latch is written, but %s", trouble, answers.words);
         concern_advise(concern, ADVICE(ready, s->name));
     } else if (moved_by_latch(s, step)) {
-        concern_say(concern->text,
-                    "%s. Traffic moved by latch; records follow when Route 53 answers", trouble);
+        concern_say(concern->text, "%s. %s; records follow when Route 53 answers", trouble,
+                    answers.result == ANSWERS_RIGHT ? "Traffic moved by latch"
+                                                    : "The latch is written");
     } else {
         concern_say(concern->text, "%s. The step goes on once that is fixed",
                     trouble[0] == '\0' ? " for its target" : trouble);
@@ -176,6 +177,13 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
     if (is_move) {
         concern_say(concern->text, ". %s", course.users);
     }
+    concern_say(concern->page, "%s: the %s makes no progress, and %s: %s", s->name,
+                operation_noun(s->execution.kind),
+                step->phase == STEP_WAITING &&
+                        state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL) != NULL
+                    ? "is paused"
+                    : "Noctua keeps trying",
+                concern->text);
     return true;
 }
 
@@ -202,8 +210,9 @@ static void say_moving(const struct facts *facts, uint32_t service, struct conce
     } else {
         operation_say_wait(facts, service, words);
     }
-    concern_advise(concern, ADVICE(cancel, s->name));
-    concern_end_sentence(concern, words, "To stop it");
+    bool may_stop = operation_may_be_cut_short(s);
+    concern_advise(concern, may_stop ? ADVICE(cancel, s->name) : ADVICE(watch, s->name));
+    concern_end_sentence(concern, words, may_stop ? "To stop it" : "To follow it");
 }
 
 bool concern_moving(const struct facts *facts, uint32_t service, struct concern *concern) {
@@ -229,6 +238,11 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
     }
     say_moving(facts, service, concern);
     concern_advise(concern, ADVICE(watch, s->name));
+    char began[CLOCK_TEXT_SIZE];
+    concern_say(concern->page, "%s %s to %s%s: %s. It began at %s", s->name,
+                just_ended ? "has ended its move" : "is moving", to,
+                just_ended ? "" : ", and you are paged if that fails", concern->text,
+                document_clock(execution->start_wall_ms, began));
     return true;
 }
 

@@ -80,7 +80,7 @@ static void begin_outage_texts(const struct facts *facts, const struct outage *o
  * a person may declare the silent members dead. So the text asks whether they are dead, and the
  * concern's command is the failover that declares them dead. */
 static bool say_lost_majority(const struct facts *facts, const struct outage *outage,
-                              struct concern *concern) {
+                              struct concern *concern, char details[CONCERN_TEXT_SIZE]) {
     char line[CONCERN_TEXT_SIZE];
     const char *name = outage_service_name(facts, outage);
     if (outage->is_alone ||
@@ -88,34 +88,56 @@ static bool say_lost_majority(const struct facts *facts, const struct outage *ou
         return false;
     }
     concern_say(concern->text, ", and %s", line);
+    concern_say(details, ". %s", line);
     concern_say(concern->sentence, ". %s does not move by itself: its replica set has no majority",
                 name);
     concern_offer(concern, "The choices", ADVICE(explain, name));
     return true;
 }
 
-/* Adds to the concern why the service doesn't move by itself, and which command would move it. */
+/* If the service will move without a person once its obstacle is gone, appends when that may be,
+ * and returns true. */
+static bool say_later_move(const struct facts *facts, uint32_t service,
+                           char details[CONCERN_TEXT_SIZE]) {
+    struct held_move held;
+    char at[CLOCK_TEXT_SIZE];
+    if (!held_move_find(facts, service, &held) || held.is_open || held.end_ms == UINT64_MAX) {
+        return false;
+    }
+    if (held.hold_count > 0) {
+        concern_say(details, ". After %s, it ", document_clock_or_date(facts, held.end_ms, at));
+        held_move_say(facts->state, &held, details);
+    } else if (facts->state->services[service].suspect.open) {
+        concern_say(details, ". When that changes, it can move at any moment");
+    }
+    return details[0] != '\0';
+}
+
+/* Adds to the concern why the service doesn't move by itself, and which command would move it.
+ * `details` gets what only the page says. */
 static void say_why_service_stays(const struct facts *facts, const struct outage *outage,
-                                  struct concern *concern) {
+                                  struct concern *concern, char details[CONCERN_TEXT_SIZE]) {
     const char *name = outage_service_name(facts, outage);
     char why[CONCERN_TEXT_SIZE] = "";
     (void)outage_say_why(facts, outage, why);
     /* The replica set may have lost its majority. Don't report that while the confirm window is
      * still running, because the set may yet elect a primary by itself. */
     bool is_early = outage->stage == OUTAGE_CONFIRMING;
-    if (!is_early && say_lost_majority(facts, outage, concern)) {
+    if (!is_early && say_lost_majority(facts, outage, concern, details)) {
         return;
     }
     bool moves = outage_find_way_out(facts, outage, concern->command);
     if (!moves) {
         concern_advise(concern, outage->is_alone ? ADVICE(nodes) : ADVICE(explain, name));
     }
-    struct held_move held;
-    concern->may_move = held_move_find(facts, outage->service, &held) && !held.is_open &&
-                        held.hold_count == 0 &&
-                        facts->state->services[outage->service].suspect.open;
+    char doubt[CONCERN_TEXT_SIZE] = "";
+    if (outage_say_doubt(facts, outage->service, doubt)) {
+        concern_say(why, "; %s", doubt);
+    }
+    bool moves_later = say_later_move(facts, outage->service, details);
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
-    concern_say(concern->sentence, ". %s does not move by itself: ", name);
+    concern_say(concern->sentence, ". %s does not move by itself%s: ", name,
+                moves_later ? " yet" : "");
     concern_end_sentence(concern, why,
                          moves              ? "To move it"
                          : outage->is_alone ? "The silent nodes"
@@ -153,8 +175,9 @@ static void say_what_comes_next(const struct facts *facts, const struct outage *
 
 void concern_describe_outage(const struct facts *facts, const struct outage *outage,
                              struct concern *concern) {
-    begin_outage_texts(facts, outage, concern);
     struct countdown countdown;
+    char details[CONCERN_TEXT_SIZE] = "", evidence[CONCERN_TEXT_SIZE] = "", at[CLOCK_TEXT_SIZE];
+    begin_outage_texts(facts, outage, concern);
     if (countdown_of_outage(facts, outage, &countdown)) {
         say_what_comes_next(facts, outage, &countdown, concern);
         /* The obstacle has just gone, as at the end of a veto. The leader is about to move the
@@ -162,8 +185,19 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
         if (outage->stage == OUTAGE_BLOCKED && concern->page_after_ms == 0) {
             concern->page_after_ms = 2 * DECISION_MS;
         }
+        /* A page may be read minutes after it was sent. */
+        if (countdown.event == COUNTDOWN_MOVES && countdown.soonest_ms > 0) {
+            concern_say(details, ". A veto must come before %s",
+                        document_clock(facts->wall_ms + countdown.soonest_ms, at));
+        }
     } else {
-        say_why_service_stays(facts, outage, concern);
+        say_why_service_stays(facts, outage, concern, details);
+    }
+    concern_begin_page(concern);
+    concern_say(concern->page, "%s", details);
+    outage_say_evidence(facts, outage, evidence);
+    if (evidence[0] != '\0') {
+        concern_say(concern->page, ". Probes fail%s", evidence);
     }
 }
 
@@ -271,7 +305,9 @@ bool concern_suspect(const struct facts *facts, uint32_t service, struct concern
         return false;
     }
     concern->hidden = outage.stage != OUTAGE_CONFIRMING || is_blocked_again(facts, service);
-    concern->page_after_ms = find_suspect_delay_ms(facts, &outage);
+    /* A window that is over already, as at the end of a veto, has no countdown to announce. */
+    concern->page_after_ms =
+        outage.stage == OUTAGE_CONFIRMING ? find_suspect_delay_ms(facts, &outage) : UINT32_MAX;
     concern_describe_outage(facts, &outage, concern);
     return true;
 }
@@ -292,7 +328,7 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     const struct state *state = facts->state;
     const char *name = state->services[service].name;
     struct held_move move;
-    char at[CLOCK_TEXT_SIZE], left[DURATION_TEXT_SIZE];
+    char at[CLOCK_TEXT_SIZE];
     if (!held_move_find(facts, service, &move) || move.end_ms == 0 ||
         move.end_ms > facts->wall_ms + state->spec.services[service].policy.confirm_ms) {
         return false;
@@ -300,9 +336,8 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     /* Only a pause stops an open move, so that move can't share its region's page. */
     concern->region = move.is_open ? NONE_INDEX : move.from;
     concern->announces = true;
-    concern_say(concern->text, "the %s ends in %s (%s). Then the service ",
+    concern_say(concern->text, "the %s ends at %s. Then the service ",
                 move.last == NULL ? "cooldown" : override_kind_text(move.last->kind),
-                document_whole_duration(elapsed_ms(facts->wall_ms, move.end_ms), left),
                 document_clock_or_date(facts, move.end_ms, at));
     held_move_say(state, &move, concern->text);
     if (outage_url_works(&state->services[service].outage)) {
@@ -311,5 +346,6 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     concern_advise(concern, move.is_open ? ADVICE(pause, name) : ADVICE(veto, name));
     concern_say(concern->sentence, "%s: ", name);
     concern_end_sentence(concern, concern->text, "To stop it");
+    concern_begin_page(concern);
     return true;
 }

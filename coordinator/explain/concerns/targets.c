@@ -8,6 +8,8 @@
 #include "base/text.h"
 #include "core/repair.h"
 #include "rows.h"
+#include "core/capacity.h"
+#include "explain/outage.h"
 #include "core/errors.h"
 #include "explain/checks.h"
 #include "explain/concern.h"
@@ -307,7 +309,20 @@ bool concern_not_ready(const struct facts *facts, uint32_t service, struct conce
         return false;
     }
     concern->page_after_ms = facts->page_after.not_ready_ms;
-    concern_say(concern->text, "a failover would not work now (failing: %s)", why);
+    const struct state *state = facts->state;
+    uint32_t standbys = 0, dead = 0;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (r != state->services[service].active && spec_may_serve(&state->spec, service, r)) {
+            standbys++;
+            dead += outage_looks_down(facts, service, r) && !capacity_is_cold(state, service, r);
+        }
+    }
+    /* Without a living standby, the other rows of `ready` that fail don't matter. */
+    if (standbys > 0 && dead == standbys) {
+        concern_say(concern->text, "a failover would not work now, because no standby is up");
+    } else {
+        concern_say(concern->text, "a failover would not work now (failing: %s)", why);
+    }
     concern_advise(concern, ADVICE(ready, facts->state->services[service].name));
     return true;
 }

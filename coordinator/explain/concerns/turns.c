@@ -10,6 +10,7 @@
 #include "core/before_switch.h"
 #include "core/capacity.h"
 #include "core/move.h"
+#include "core/pending.h"
 #include "explain/concern.h"
 #include "explain/course.h"
 #include "explain/past.h"
@@ -30,6 +31,19 @@
 
 /* --- a move that waits --- */
 
+/* Returns a few words on what ends the wait, for the start of a page. */
+static const char *name_outlook(const struct state *state, uint32_t service,
+                                const struct course *course) {
+    const struct service *s = &state->services[service];
+    const struct run *run = state_find_before_switch(state, service);
+    bool is_given_up = s->ruling.epoch == s->execution.epoch && s->ruling.to != s->execution.to;
+    if (course->wait >= COURSE_GATE || course->wait == COURSE_PAUSE ||
+        (run != NULL && run_waits_for_person(run))) {
+        return "needs a person";
+    }
+    return is_given_up || course->turn_to != NONE_INDEX ? "may be given up" : "goes on when it can";
+}
+
 static void describe_wait(const struct facts *facts, uint32_t service, const struct course *course,
                           struct concern *concern) {
     const struct service *s = &facts->state->services[service];
@@ -41,6 +55,8 @@ static void describe_wait(const struct facts *facts, uint32_t service, const str
     concern->region = execution->kind == EXECUTION_FAILOVER ? execution->from : NONE_INDEX;
     concern_advise(concern, course->command);
     concern_say(concern->text, "the move %sto %s waits: %s", back, to, words);
+    concern_say(concern->page, "%s: the move %sto %s waits, and %s: %s", s->name, back, to,
+                name_outlook(facts->state, service, course), words);
     concern_say(concern->sentence, "The move of %s %sto %s waits: ", s->name, back, to);
     concern_end_sentence(concern, words, course->purpose);
 }
@@ -57,6 +73,9 @@ static bool move_waits_for(const struct facts *facts, uint32_t service, enum cou
 
 bool concern_turn_blocked(const struct facts *facts, uint32_t service, struct concern *concern) {
     concern->page_after_ms = GATE_PAGE_AFTER_MS;
+    if (facts->state->services[service].execution.is_turn_rejected) {
+        concern->alarm = ALARM_NONE; /* the person knows */
+    }
     return move_waits_for(facts, service, COURSE_GATE, concern);
 }
 
@@ -170,6 +189,11 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
         }
     }
     concern_advise(concern, ADVICE(status, s->name));
+    concern_say(concern->page, "%s: Noctua gave up a move, and %s %s: %s", s->name,
+                kind == ENDING_ENDED    ? "the service stays in"
+                : kind == ENDING_UNDONE ? "the service goes back to"
+                                        : "the service goes to",
+                kind == ENDING_ENDED ? ending.move->from : ending.next_to, concern->text);
     concern_say(concern->sentence, "%s: ", s->name);
     concern_end_sentence(concern, concern->text, "The details");
     return true;
@@ -263,8 +287,8 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
         concern_say(
             concern->text,
             "before_switch may have left the store writable in %s, and the active region is "
-            "%s. Runbook %s must succeed from %s to %s",
-            other, active, runbook, other, active);
+            "%s. Runbook %s must succeed from %s to %s, while %s stays up",
+            other, active, runbook, other, active, other);
     }
     if (s->half_moved && !execution_is_moving(&s->execution)) {
         concern_say(concern->text, "; a move to %s runs it", active);

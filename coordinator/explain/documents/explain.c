@@ -265,6 +265,11 @@ static void offer_turn(const struct story *story, const struct course *course, j
                        undoes ? "let Noctua undo the move" : "let Noctua redirect the move",
                        course->command);
     }
+    if (course->turn_gate == GATE_MODE &&
+        story->facts->state->services[story->service].execution.is_ruled) {
+        document_offer(choices, "keep waiting for the new region",
+                       ADVICE(reject, story->facts->state->services[story->service].name));
+    }
 }
 
 /* Appends to `choices` the command for a failover to the region `to`, with --skip for the gates
@@ -333,12 +338,16 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     if (execution->phase == EXECUTION_CANCELLING) {
         return;
     }
-    document_offer(choices, "", ADVICE(cancel, name));
+    document_offer(choices,
+                   operation_may_be_cut_short(&state->services[story->service])
+                       ? ""
+                       : "stop, which may leave the service between two regions",
+                   ADVICE(cancel, name));
     const struct override *pause = state_override(state, OVERRIDE_PAUSE, name, NULL);
-    document_offer(choices, "",
-                   pause == NULL               ? ADVICE(pause, name)
-                   : pause->service[0] == '\0' ? ADVICE(resume_all)
-                                               : ADVICE(resume, name));
+    if (pause == NULL) {
+        document_offer(choices, "", ADVICE(pause, name));
+    }
+    document_offer_end(choices, "", pause);
 }
 
 /* Adds a failover command to `choices`. Its destination is the region that the person asked about,
@@ -423,14 +432,8 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     if (mode == MODE_OBSERVE) {
         return;
     }
-    if (veto != NULL) {
-        document_offer(choices, "let it move",
-                       veto->service[0] == '\0' ? ADVICE(unveto_all) : ADVICE(unveto, s->name));
-    }
-    if (pause != NULL) {
-        document_offer(choices, "let it move",
-                       pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
-    }
+    document_offer_end(choices, "let it move", veto);
+    document_offer_end(choices, "let it move", pause);
     if (mode == MODE_ADVISE && to != NONE_INDEX && !story->lags && !s->suspect.approved) {
         uint32_t own = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
         document_offer(choices, (story->automatic.failing & ~own) == 0 ? "" : "once the gates pass",
@@ -441,25 +444,16 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     }
 }
 
-/* If the region that is down is in maintenance, offers the command that ends the maintenance.
- * Noctua never suspects a region in maintenance, so no failover would start until then. */
-static void offer_unmaintenance(const struct story *story, json_t *choices) {
-    const struct state *state = story->facts->state;
-    const struct override *maintenance =
-        state_override(state, OVERRIDE_MAINTENANCE, state->services[story->service].name,
-                       document_region_name(state, story->outage.region));
-    if (maintenance != NULL) {
-        document_offer(choices, "end the maintenance",
-                       ADVICE(unmaintenance, maintenance->region, maintenance->service));
-    }
-}
-
 static json_t *choices_of(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
     json_t *choices = json_array();
     if (facts_is_cut_off(story->facts)) {
         document_append_choices_without_quorum(story->facts, story->service, choices);
+        return choices;
+    }
+    if (story->asked != NULL && story->asked->failing != 0 && service_is_managed(s)) {
+        document_append_choices_of_refusal(story->facts, story->asked, choices);
         return choices;
     }
     if (service_is_shown_moving(s)) {
@@ -473,8 +467,7 @@ static json_t *choices_of(const struct story *story) {
         document_offer(choices, "", command);
         return choices;
     }
-    bool refused = story->asked != NULL && story->asked->failing != 0;
-    bool wants_move = s->suspect.open || story->is_down || refused;
+    bool wants_move = s->suspect.open || story->is_down;
     if (story->asked == NULL &&
         document_append_choices_after_force(story->facts, story->service, choices)) {
         return choices;
@@ -488,7 +481,10 @@ static json_t *choices_of(const struct story *story) {
     if (s->suspect.open) {
         choices_of_window(story, choices);
     } else if (story->is_down) {
-        offer_unmaintenance(story, choices);
+        /* Noctua never suspects a region in maintenance, so no failover starts until it ends. */
+        document_offer_end(choices, "end the maintenance",
+                           state_override(state, OVERRIDE_MAINTENANCE, s->name,
+                                          document_region_name(state, story->outage.region)));
     }
     if (state->halted) {
         document_offer(choices,
@@ -501,6 +497,10 @@ static json_t *choices_of(const struct story *story) {
         document_append_set_choices(story->facts, story->move, !wants_move, choices);
     if (!wants_move || has_set_choices) {
         return choices;
+    }
+    char doubt[CONCERN_TEXT_SIZE] = "";
+    if (outage_say_doubt(story->facts, story->service, doubt)) {
+        document_append(choices, document_text(doubt));
     }
     if (story->asked == NULL && story->is_down && story->outage.of_errors) {
         offer_switchovers(story, choices);

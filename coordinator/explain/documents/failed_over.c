@@ -96,11 +96,11 @@ static void say_from_region(const struct facts *facts, struct failover first,
     char age[DURATION_TEXT_SIZE];
     (void)document_whole_duration(elapsed_ms(first.ended_wall_ms, facts->wall_ms), age);
     if (first.is_down) {
-        (void)text_append(text, OPENING_SIZE, " failed over to %s %s ago, and %s is still down. ",
-                          to, age, first.move->from);
+        (void)text_append(text, OPENING_SIZE, " failed over %s ago to %s, and %s is still down. ",
+                          age, to, first.move->from);
     } else {
-        (void)text_append(text, OPENING_SIZE, " failed over from %s to %s %s ago. ",
-                          first.move->from, to, age);
+        (void)text_append(text, OPENING_SIZE, " failed over %s ago from %s to %s. ", age,
+                          first.move->from, to);
     }
 }
 

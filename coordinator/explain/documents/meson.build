@@ -8,6 +8,7 @@ explain_documents_sources = files(
   'members.c',
   'nodes.c',
   'plan.c',
+  'refusal.c',
   'report.c',
   'runs.c',
   'service.c',

@@ -87,4 +87,12 @@ json_t *document_summarize_service(const struct facts *facts, uint32_t service, 
  * left. Returns NULL if Noctua manages no service, or if the group has no quorum. */
 json_t *document_outlook(const struct facts *facts);
 
+/* --- refusal.c --- */
+
+/* Offers the command that ends the veto, pause or maintenance. Does nothing if `held` is NULL. */
+void document_offer_end(json_t *choices, const char *words, const struct override *held);
+/* Appends what a person can do about the operation `asked`, which a gate has refused. */
+void document_append_choices_of_refusal(const struct facts *facts, const struct move_preview *asked,
+                                        json_t *choices);
+
 #endif

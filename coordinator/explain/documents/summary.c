@@ -164,15 +164,26 @@ static bool comes_before_failovers(const struct concern *concern) {
 
 /* Writes the sentences that stand before that of the most important concern. `only` is a service,
  * or NONE_INDEX for all. */
-static void say_opening(const struct summary *summary, uint32_t only, char text[OPENING_SIZE]) {
+static void say_opening(struct summary *summary, uint32_t only, char text[OPENING_SIZE]) {
     if (summary->has_first && summary->first.alarm == ALARM_NO_QUORUM) {
         say_outages(summary->facts, only, text);
         return;
     }
     if (!summary->has_first || !comes_before_failovers(&summary->first)) {
         document_say_failovers(summary->facts, only, text);
+        /* A region's death usually leaves too few votes. The concern's own line says so. */
+        if (text[0] != '\0' && summary->has_first && summary->first.is_expected_after_failover) {
+            summary->first.sentence[0] = '\0';
+        }
     }
     say_all_urgent(summary, text);
+}
+
+/* Removes the blank at the opening's end if no sentence follows. */
+static void end_opening(const struct summary *summary, char text[OPENING_SIZE]) {
+    if (summary->first.sentence[0] == '\0' && text[0] != '\0') {
+        text[strlen(text) - 1] = '\0';
+    }
 }
 
 static json_t *summary_level(const struct summary *summary) {
@@ -208,6 +219,7 @@ void document_summarize(const struct facts *facts, json_t *status) {
         summary.has_first =
             document_say_calm(facts, json_object_get(status, "services"), &summary.first);
     }
+    end_opening(&summary, before);
     document_set(status, "summary", document_format("%s%s", before, summary.first.sentence));
     document_set(status, "summary_parts", sentence_parts(before, &summary.first));
     document_set(status, "level", summary_level(&summary));
@@ -225,9 +237,7 @@ json_t *document_summarize_service(const struct facts *facts, uint32_t service, 
         concern_offer(&summary.first, summary.first.purpose,
                       ADVICE(plan_shell, facts->state->services[service].name));
     }
-    if (!summary.has_first && before[0] != '\0') {
-        before[strlen(before) - 1] = '\0'; /* no sentence follows the blank */
-    }
+    end_opening(&summary, before);
     document_set(object, "summary", document_format("%s%s", before, summary.first.sentence));
     document_set(object, "level", summary_level(&summary));
     return summary.rows;

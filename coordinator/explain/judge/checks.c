@@ -243,17 +243,30 @@ json_t *document_errors(const struct facts *facts, uint32_t service) {
     return rows;
 }
 
-void document_say_errors(const struct facts *facts, uint32_t service, uint32_t region,
-                         char text[CONCERN_TEXT_SIZE]) {
+void document_say_error_share(const struct facts *facts, uint32_t service, uint32_t region,
+                              char text[CONCERN_TEXT_SIZE]) {
     const struct report_opinion *opinion = find_median(facts, service, region, false);
     const char *name = document_region_name(facts->state, region);
     if (opinion == NULL || opinion->errors_percent == 0) {
         concern_say(text, "%s fails many of its probes", name);
-        return;
+    } else {
+        concern_say(text, "%s fails %" PRIu32 "%% of its probes", name, opinion->errors_percent);
     }
-    bool has_code = opinion->errors != ERRORS_FEW && opinion->worst_code[0] != '\0';
-    concern_say(text, "%s fails %" PRIu32 "%% of its probes (check %s%s%s)", name,
-                opinion->errors_percent,
-                has_code ? opinion->worst_check : check_with_errors(facts, service, opinion),
-                has_code ? ": " : "", has_code ? opinion->worst_code : "");
+}
+
+void document_say_error_check(const struct facts *facts, uint32_t service, uint32_t region,
+                              char text[CONCERN_TEXT_SIZE]) {
+    const struct report_opinion *opinion = find_median(facts, service, region, false);
+    if (opinion != NULL && opinion->errors_percent != 0) {
+        bool has_code = opinion->errors != ERRORS_FEW && opinion->worst_code[0] != '\0';
+        concern_say(text, " (check %s%s%s)",
+                    has_code ? opinion->worst_check : check_with_errors(facts, service, opinion),
+                    has_code ? ": " : "", has_code ? opinion->worst_code : "");
+    }
+}
+
+void document_say_errors(const struct facts *facts, uint32_t service, uint32_t region,
+                         char text[CONCERN_TEXT_SIZE]) {
+    document_say_error_share(facts, service, region, text);
+    document_say_error_check(facts, service, region, text);
 }

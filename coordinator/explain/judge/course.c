@@ -178,21 +178,15 @@ static void say_reason(const struct course_context *context) {
 /* `held` is a pause, a veto or a maintenance that blocks the move. Appends to course->why who
  * ordered it, and suggests the command that ends it. */
 static void say_override(const struct course_context *context, const struct override *held) {
-    bool of_all = held->service[0] == '\0';
+    struct course *course = context->course;
     if (held->kind == OVERRIDE_MAINTENANCE) {
-        concern_say(context->course->why, "%.64s put %s into maintenance", held->actor,
-                    held->region);
-        advise_command(context->course, "To allow it",
-                       ADVICE(unmaintenance, held->region, held->service));
-    } else if (held->kind == OVERRIDE_VETO) {
-        concern_say(context->course->why, "%.64s vetoed moves", held->actor);
-        advise_command(context->course, "To allow it",
-                       of_all ? ADVICE(unveto_all) : ADVICE(unveto, context->s->name));
+        concern_say(course->why, "%.64s put %s into maintenance", held->actor, held->region);
     } else {
-        concern_say(context->course->why, "%.64s paused moves", held->actor);
-        advise_command(context->course, "To go on",
-                       of_all ? ADVICE(resume_all) : ADVICE(resume, context->s->name));
+        concern_say(course->why, "%.64s %s moves", held->actor,
+                    held->kind == OVERRIDE_VETO ? "vetoed" : "paused");
     }
+    course->purpose = held->kind == OVERRIDE_PAUSE ? "To go on" : "To allow it";
+    (void)document_end_command(held, course->command);
 }
 
 /* Returns the pause, veto or maintenance that makes `gate` fail, or NULL if there is none. */
@@ -261,6 +255,10 @@ static void describe_turn(const struct course_context *context) {
         concern_say(course->why, ", and ");
         if (held != NULL) {
             say_override(context, held);
+        } else if (course->turn_gate == GATE_VETOED) {
+            concern_say(course->why, "a person has rejected a change of the move");
+            when = " only if you approve";
+            advise_command(course, "To approve", ADVICE(approve, context->s->name, turn_region));
         } else {
             concern_say(course->why, "gate %s fails for %s", gate_word(course->turn_gate),
                         turn_region);

@@ -112,6 +112,7 @@ bool held_move_find(const struct facts *facts, uint32_t service, struct held_mov
                                                 (GATE_BIT(course.turn_gate) & GATES_OF_HOLDS) == 0};
         add_all_overrides(state, service, ret);
         return !move_turn_only_ends(s, course.turn_to) && !state->halted &&
+               !s->execution.is_turn_rejected &&
                (state->spec.services[service].mode == MODE_AUTO ||
                 s->execution.approved_by[0] != '\0');
     }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/move.h"
 #include "core/adoption.h"
 #include "core/pending.h"
 #include "explain/concern.h"
@@ -84,4 +85,8 @@ void operation_advise_adoption(const struct facts *facts, uint32_t service, uint
     (void)text_copy(command, CONCERN_TEXT_SIZE,
                     move.failing == 0 && to == NONE_INDEX ? ADVICE(adopt, s->name)
                                                           : ADVICE(adopt_to, s->name, name, skips));
+}
+
+bool operation_may_be_cut_short(const struct service *service) {
+    return !execution_kind_moves(service->execution.kind) || !move_would_leave_parts(service);
 }

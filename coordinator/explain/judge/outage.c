@@ -24,6 +24,8 @@
 /* If this node's opinion is still uncommitted after this long, the node treats the committed votes
  * as out of date. A working leader commits an opinion within a second or two. */
 #define UNHEARD_MS 15000
+/* If two moves within this time haven't helped, no third one is advised. */
+#define RESTLESS_MS 3600000
 
 /* --- which nodes see the region down --- */
 
@@ -236,7 +238,7 @@ bool outage_is_declined(const struct facts *facts, const struct outage *outage) 
 void outage_say_down(const struct facts *facts, const struct outage *outage,
                      char text[CONCERN_TEXT_SIZE]) {
     if (outage->of_errors) {
-        document_say_errors(facts, outage->service, outage->region, text);
+        document_say_error_share(facts, outage->service, outage->region, text);
         return;
     }
     concern_say(text, "%s %s down", document_region_name(facts->state, outage->region),
@@ -249,7 +251,9 @@ void outage_say_evidence(const struct facts *facts, const struct outage *outage,
                          char text[CONCERN_TEXT_SIZE]) {
     const struct report_opinion *worst =
         facts_worst_opinion(facts, outage->service, outage->region);
-    if (worst != NULL && worst->failing_ms > 0 && !outage->of_errors) {
+    if (outage->of_errors) {
+        document_say_error_check(facts, outage->service, outage->region, text);
+    } else if (worst != NULL && worst->failing_ms > 0) {
         concern_say(text, " (check %s: %s)", worst->worst_check, worst->worst_code);
     }
 }
@@ -497,11 +501,42 @@ bool outage_find_switchover(const struct facts *facts, uint32_t service, uint32_
                                       : ADVICE(switchover_skipping, name, region, skips));
 }
 
+bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CONCERN_TEXT_SIZE]) {
+    const struct state *state = facts->state;
+    const char *name = state->services[service].name;
+    for (uint32_t i = 0; i < state->run_count; i++) {
+        const struct run *run = &state->runs[i];
+        if (run->phase == RUN_OPEN && !run_is_before_switch(run) &&
+            text_equal(run->service, name) &&
+            text_equal(run->runbook, state->spec.services[service].before_switch)) {
+            concern_say(text, "runbook %s is running, and may be the cause. Let it end first",
+                        run->runbook);
+            return true;
+        }
+    }
+    uint32_t count = 0;
+    for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
+        const struct move *move = &state->moves[i];
+        count += execution_kind_moves(move->kind) && !move->would_have &&
+                 move->result == RESULT_DONE && text_equal(move->service, name) &&
+                 is_recent(facts, move->wall_ms + move->took_ms, RESTLESS_MS);
+    }
+    if (count > 1) {
+        concern_say(text,
+                    "it has moved %" PRIu32 " times within an hour, so the failure may follow the "
+                    "users. Look at the last release before you move it again",
+                    count);
+    }
+    return count > 1;
+}
+
 bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]) {
     uint32_t to = preview_choose_destination(facts, outage->service);
     bool is_disputed = outage->votes.up + outage->votes.degraded > 0 && !is_voted_down(outage);
-    if (outage->is_alone || is_disputed || to == NONE_INDEX) {
+    char doubt[CONCERN_TEXT_SIZE] = "";
+    if (outage->is_alone || is_disputed || to == NONE_INDEX ||
+        outage_say_doubt(facts, outage->service, doubt)) {
         return false;
     }
     return outage->of_errors ? outage_find_switchover(facts, outage->service, to, command)

@@ -19,14 +19,12 @@
  * "14s, until 03:37:20Z (in 29m46s)". */
 static json_t *value_with_end(const struct facts *facts, const char *value, uint64_t end_ms) {
     char at[CLOCK_TEXT_SIZE];
-    char left[DURATION_TEXT_SIZE];
     if (end_ms >= TIME_MAX_MS) {
         /* The time at which the gate will pass isn't known until the next TICK entry, so show only
          * the value. */
         return document_text(value);
     }
-    return document_format("%s, until %s (in %s)", value, document_clock_or_date(facts, end_ms, at),
-                           document_duration(elapsed_ms(facts->wall_ms, end_ms), left));
+    return document_format("%s, until %s", value, document_clock_or_date(facts, end_ms, at));
 }
 
 static bool is_alive(enum opinion_value value) {

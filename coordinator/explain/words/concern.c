@@ -37,3 +37,10 @@ void concern_end_sentence(struct concern *concern, const char *words, const char
                 taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words);
     concern_offer(concern, purpose, concern->command);
 }
+
+void concern_begin_page(struct concern *concern) {
+    size_t length =
+        concern->purpose != NULL ? concern->statement_length : strlen(concern->sentence);
+    length -= concern->purpose == NULL && length > 0 && concern->sentence[length - 1] == '.';
+    concern_say(concern->page, "%.*s", (int)length, concern->sentence);
+}

@@ -4,7 +4,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "base/advice.h"
 #include "base/clock.h"
+#include "base/text.h"
 
 const char *document_region_name(const struct state *state, uint32_t region) {
     return region < state->spec.region_count ? state->spec.regions[region].name : "";
@@ -20,17 +22,43 @@ void document_list_nodes(const struct state *state, uint32_t nodes, struct buffe
     }
 }
 
+const char *document_end_command(const struct override *held, char command[ADVICE_SIZE]) {
+    bool of_all = held->service[0] == '\0';
+    const char *end = held->kind == OVERRIDE_VETO ? (of_all ? advice_unveto_all : advice_unveto)
+                                                  : (of_all ? advice_resume_all : advice_resume);
+    (void)text_copy(command, ADVICE_SIZE,
+                    held->kind == OVERRIDE_MAINTENANCE
+                        ? ADVICE(unmaintenance, held->region, held->service)
+                        : ADVICE_ROW(end, held->service));
+    return command;
+}
+
 char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]) {
     char whole[CLOCK_TEXT_SIZE];
     /* Skip the date, "2026-01-31T", and keep "HH:MM:SS". */
-    (void)snprintf(text, CLOCK_TEXT_SIZE, "%.8sZ", clock_format_utc(wall_ms, whole) + 11);
+    (void)snprintf(text, CLOCK_TEXT_SIZE, "%.8s UTC", clock_format_utc(wall_ms, whole) + 11);
     return text;
 }
 
 char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
                              char text[CLOCK_TEXT_SIZE]) {
-    bool soon = wall_ms < facts->wall_ms + UINT64_C(86400000);
-    return soon ? document_clock(wall_ms, text) : clock_format_utc(wall_ms, text);
+    char whole[CLOCK_TEXT_SIZE];
+    uint64_t seconds = (elapsed_ms(facts->wall_ms, wall_ms) + 500) / 1000;
+    if (seconds >= 86400) {
+        (void)clock_format_utc(wall_ms, whole);
+        (void)snprintf(text, CLOCK_TEXT_SIZE, "%.10s %.8s UTC", whole, whole + 11);
+        return text;
+    }
+    (void)document_clock(wall_ms, text);
+    if (seconds >= 7200) {
+        (void)text_append(text, CLOCK_TEXT_SIZE, " (in %" PRIu64 " hours)",
+                          (seconds + 1800) / 3600);
+    } else if (seconds >= 120) {
+        (void)text_append(text, CLOCK_TEXT_SIZE, " (in %" PRIu64 " minutes)", (seconds + 30) / 60);
+    } else if (seconds > 0) {
+        (void)text_append(text, CLOCK_TEXT_SIZE, " (in %" PRIu64 "s)", seconds);
+    }
+    return text;
 }
 
 static char *two_units(uint64_t major, const char *major_unit, uint64_t minor,

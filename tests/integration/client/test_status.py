@@ -94,7 +94,7 @@ def test_from_the_adoption_to_a_lost_quorum(group):
     waited = group.ctl("failover", "nocturnal", "--to", TARGET, "--yes", "--wait", "60").stdout
     # A new leader tells the cause again.
     assert 1 <= waited.count("AccessDenied") <= 1 + waited.count(" leader ") and "attempt 2" not in waited, waited
-    wait_for_summary(group, f"nocturnal failed over to {TARGET}", f"{HOME} is still down")
+    wait_for_summary(group, "nocturnal failed over", f" ago to {TARGET}, and {HOME} is still down")
 
     first, second = group.followers()
     first.terminate()

@@ -5,6 +5,7 @@ import contextlib
 import json
 import re
 import shlex
+import time
 
 import latch
 import mongod
@@ -387,3 +388,54 @@ def test_a_runbook_may_restart_the_application_for_longer_than_confirm(night):
     night.store.release()
     night.users.wait_to_get(100, WEST)
     assert night.store.steps() == [f"copy {WEST}", f"promote {WEST}"]
+
+
+# --- mode advise: a person types what the pages say
+
+
+def newest_command(night):
+    page = [page for page in night.receiver.bodies("/hook") if page["action"] == "trigger"][-1]
+    return shlex.split(page["summary"].rpartition("noctuactl ")[2])
+
+
+def test_the_newest_page_moves_the_users_although_the_set_has_elected_by_itself(night, tmp_path):
+    """The alarm `primary_elsewhere` must not order a switchover out of a dead region."""
+    for node in night.group.nodes.values():
+        node.terminate()
+        node.config.write_text(node.config.read_text().replace("alarm: {", "alarm: {primary_elsewhere_after: 3s, "))
+    night.group.revive()
+    with mongod.running(tmp_path / "set", "world-4.4", noctua.REGIONS, priorities=[2, 1, 0]) as replica_set:
+        night.service["mode"] = "advise"
+        night.service["mongo"] = {"uri": replica_set.uri, "interval": "500ms", "timeout": "400ms"}
+        night.begin()
+        night.failing[EAST] = 100
+        night.wait_for_page("suspect")
+        replica_set.members[0].kill()
+        noctua.wait_until(lambda: night.group.detail()["mongo"]["primary_region"] == WEST, 40, "the west has elected")
+        noctua.wait_until(lambda: night.group.ask("status", check=False)["approvals"], 30, "Noctua asks")
+        time.sleep(4)  # the other page would be due
+        noctua.wait_until(lambda: newest_command(night)[0] in ("approve", "failover"), 10, "the newest page helps")
+        assert "primary_elsewhere" not in {page["alarm"] for page in night.receiver.bodies("/hook")}
+        night.group.ctl("approve", "nocturnal")
+        night.users.wait_to_get(100, WEST)
+
+
+def test_a_redirection_can_be_rejected_and_approved_with_the_others(night):
+    night.regions.append(EU)
+    night.service["mode"] = "advise"
+    night.add_copies()
+    night.world.kubernetes(EU, object=APP, create={"replicas": COPIES})
+    night.begin()
+    night.hold_copies()
+    night.failing[EAST] = 100
+    night.wait_for_page("approval_wanted")
+    night.group.ctl("approve", "nocturnal", "--to", WEST)
+    night.wait_for_copies_step()
+    night.failing[WEST] = 100
+    noctua.wait_until(lambda: night.group.service()["course"]["waits_for"] == "approval", 30, "Noctua asks again")
+    listed = night.group.ctl("approve", "--from", EAST, input="no\n", check=False)
+    assert listed.returncode == 7 and EU in listed.stdout, listed
+    assert f"keeps waiting for {WEST}" in night.group.ctl("reject", "nocturnal", "--reason", "it is back soon").stdout
+    assert night.group.ask("status", check=False)["approvals"] == []
+    night.follow_advice("BLOCKED")
+    night.users.wait_to_get(100, EU)

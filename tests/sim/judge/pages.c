@@ -21,6 +21,8 @@ struct received {
     char key[KEY_MAX], service[NAME_SIZE];
     char summary[2 * REASON_SIZE]; /* of its first beginning */
     char said[8 * REASON_SIZE];    /* the summaries since it was last closed, as far as they fit */
+    char command[2 * REASON_SIZE]; /* with which its last beginning ended */
+    uint64_t command_us;           /* when that command was first sent in this incident */
     enum alarm alarm;
     bool is_open;
     uint64_t epoch;                /* of the service when the last beginning arrived */
@@ -94,6 +96,14 @@ static void note_beginning(struct received *received, const struct sim_node *nod
                            const char *summary) {
     const struct execution *execution = find_execution(node->sim, received);
     size_t used = strlen(received->said);
+    const char *command = "";
+    for (const char *at = summary; (at = strstr(at, "noctuactl ")) != NULL; at++) {
+        command = at;
+    }
+    if (!received->is_open || !text_equal(command, received->command)) {
+        (void)TEXT_COPY(received->command, command);
+        received->command_us = node->sim->now_us;
+    }
     (void)snprintf(received->said + used, sizeof received->said - used, "%s\n", summary);
     received->senders |= UINT32_C(1) << node->place;
     received->begun_us = node->sim->now_us;
@@ -232,6 +242,20 @@ const char *pages_text(const struct sim_pages *pages, enum alarm alarm) {
         }
     }
     return "";
+}
+
+const char *pages_newest_command(const struct sim_pages *pages, uint64_t *ret_sent_us) {
+    const char *command = "";
+    *ret_sent_us = 0;
+    for (uint32_t i = 0; i < pages->count; i++) {
+        const struct received *received = &pages->received[i];
+        if (received->is_open && received->command[0] != '\0' &&
+            received->command_us >= *ret_sent_us) {
+            *ret_sent_us = received->command_us;
+            command = received->command;
+        }
+    }
+    return command;
 }
 
 void pages_forget_sender(struct sim_pages *pages, const struct sim_node *node) {

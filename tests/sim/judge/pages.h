@@ -33,6 +33,8 @@ bool pages_mention(const struct sim_pages *pages, const char *service, const cha
 uint64_t pages_last_us(const struct sim_pages *pages, const char *service, enum alarm alarm);
 /* What the first page of that alarm said; "": there was none. */
 const char *pages_text(const struct sim_pages *pages, enum alarm alarm);
+/* The command of the newest open page, and when it arrived; 0: no open page has a command. */
+const char *pages_newest_command(const struct sim_pages *pages, uint64_t *ret_sent_us);
 /* The node is lost, and with it the list of the incidents that it must end. As the manual says, a
  * person resolves those that no other node has sent. */
 void pages_forget_sender(struct sim_pages *pages, const struct sim_node *node);

@@ -33,7 +33,7 @@ static void draw_settings(struct sim *sim) {
     sim->oldest_level = sim->options.level != 0 ? sim->options.level : real_level;
     sim->options.without_standings = true;
     sim->node_count = sim->member_count;
-    sim->usual = MODE_AUTO;
+    sim->usual = sim->options.has_on_call && sim->options.seed % 3 == 0 ? MODE_ADVISE : MODE_AUTO;
     sim->disk_most_us = 2500;
     sim->snapshot_threshold = 1000;
     sim->interval_ms = 1000;
@@ -61,7 +61,8 @@ void night_draw(struct sim *sim) {
         draws(sim, 30) && (has_runbook || sim->lease_ms > 0) && !world_with(sim, WITH_COLD);
     sim->check_count = night->has_deep_check ? NIGHT_DEEP_CHECK + 1 : 1;
     night->arms_latch = draws(sim, 80) && world_with(sim, WITH_LATCH);
-    night->heeds_errors = draws(sim, 60) && !world_with(sim, WITH_ERRORS);
+    night->heeds_errors =
+        (draws(sim, 60) || sim->options.has_on_call) && !world_with(sim, WITH_ERRORS);
     night->ready_ms = readies_ms[chance_below(&night->chance, ARRAY_LENGTH(readies_ms))];
     night->stops_old = draws(sim, 15) && has_runbook;
     night->copies_old = draws(sim, 30) && has_runbook;
@@ -201,7 +202,7 @@ static void pass_sample(struct sim *sim) {
     world_run_until(sim, sim->now_us + SCORE_SAMPLE_US);
     tell_history(sim);
     score_take_sample(sim);
-    night_heed_pages(sim);
+    (sim->options.has_on_call ? people_type_newest_page : night_heed_pages)(sim);
 }
 
 static bool is_moving(struct sim *sim) {

@@ -90,6 +90,8 @@ struct sim_night {
     uint64_t late_us; /* the next change of records is late, and Route 53 hangs for so long */
     uint32_t run_to;  /* of the last program */
     uint32_t programs, failed_runs; /* so far */
+    uint64_t heeded_us;             /* the newest page that the person on call has read */
+    uint32_t reruns;                /* of a runbook, by that person */
     uint32_t orders;                /* moves that people have asked for */
     uint32_t changes;    /* bits of the regions that an event has befallen since the last sample */
     uint64_t changed_us; /* the last event */

@@ -266,6 +266,10 @@ void score_take_sample(struct sim *sim) {
     score.count++;
 }
 
+bool score_serves_all(void) {
+    return score.samples[score.count - 1].served == 100;
+}
+
 /* --- the end --- */
 
 static bool has_ended_well(void) {

@@ -13,7 +13,7 @@ struct asked {
     struct spec *spec;
     enum people_wish wish;
     enum core_error refusal; /* that it must get for who asks; CORE_OK: it may be accepted */
-    bool again, tidies;
+    bool again, tidies, is_advised;
     uint64_t answered_index; /* what people had been told by then */
 };
 
@@ -25,7 +25,7 @@ static bool is_refused_as_it_must(enum core_error refusal, enum core_error resul
     return refusal == CORE_ROLE ? before || result == CORE_ROLE : result != CORE_OK;
 }
 
-static void count_answer(const struct asked *asked, enum core_error result) {
+static void count_answer(const struct asked *asked, enum core_error result, uint64_t index) {
     struct sim *sim = asked->sim;
     if (asked->refusal != CORE_OK && !is_refused_as_it_must(asked->refusal, result)) {
         sim_broken(sim, "who may ask (17)", "%s of a %s, owner \"%s\": %s",
@@ -34,6 +34,12 @@ static void count_answer(const struct asked *asked, enum core_error result) {
     }
     if (asked->refusal != CORE_OK && asked->refusal == result) {
         sim_count(sim, result == CORE_ROLE ? SIM_ROLE_REFUSED : SIM_OWNER_REFUSED);
+    }
+    /* Another entry may have come between the advice and the command. */
+    if (asked->is_advised && !asked->again && result != CORE_OK &&
+        index == asked->command->origin.known_index + 1) {
+        sim_broken(sim, ADVICE_IS_ACCEPTED, "%s: %s", command_kind_text(asked->command->kind),
+                   core_error_name(result));
     }
     if (result == CORE_OK && !asked->again) {
         sim->wishes[asked->wish].accepted++;
@@ -50,7 +56,7 @@ static void on_answer(void *context, enum error_code error, enum core_error resu
         judge_answer(asked->sim, asked->answered_index, index);
         sim_say(asked->sim, "operator", "%s: %s at %llu", command_kind_text(asked->command->kind),
                 core_error_name(result), (unsigned long long)index);
-        count_answer(asked, result);
+        count_answer(asked, result, index);
         judge_command_result(asked->sim, asked->command->origin.client_id, result);
         if ((asked->command->kind == COMMAND_RELEASE || asked->command->kind == COMMAND_CANCEL) &&
             result == CORE_OK && asked->sim->faults_on) {
@@ -146,7 +152,8 @@ void people_ask(struct sim_node *node, enum people_wish wish, bool tidies, struc
                           .spec = spec,
                           .wish = wish,
                           .refusal = draw_asker(sim, tidies, command),
-                          .tidies = tidies};
+                          .tidies = tidies,
+                          .is_advised = sim->must_be_accepted};
     sim->wishes[wish].asked++;
     propose(calls, &asked);
     asked.again = true;

@@ -178,7 +178,7 @@ TEST(test_service) {
           " \"phase\": \"attempted\", \"took_ms\": 300, \"attempts\": 2, \"target\": \"Z1\","
           " \"detail\": \"a -> b\", \"trouble\": \"503\"}]}}",
           "REGION       VERDICT  n1/east  n2/west  WORST CHECK\n"
-          "us-east-1 *  down     -        down     api timeout 19s\n"
+          "us-east-1 *  down     -        down     api timeout for 19s\n"
           "us-west-2    up       up       -        -\n"
           "Confirming 12s of 30s.\n"
           "Open failover: us-east-1 -> us-west-2  epoch 8  by auto  running\n"

@@ -17,6 +17,7 @@ foreach name : [
   'backups',
   'by_region',
   'check_answers',
+  'choices',
   'concerns',
   'course',
   'dns',

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "base/text.h"
 #include "explain/concerns.h"
 #include "move_scene.h"
 
@@ -24,7 +25,10 @@ static const char *page_of(uint32_t node, enum alarm alarm) {
     look(&facts, node);
     found = (struct concern){.service = NONE_INDEX};
     concerns_of_alarms(&facts, ALARM_BIT(alarm), keep_concern, &found);
-    concern_line(&facts, &found, line, sizeof line);
+    line[0] = '\0';
+    if (found.alarm != ALARM_NONE) {
+        (void)concern_line(&facts, &found, line, sizeof line);
+    }
     return line;
 }
 
@@ -68,7 +72,7 @@ TEST(test_the_end_of_each_override_is_announced, SHOWN) {
         const char *region, *words;
     } rows[] = {
         {OVERRIDE_VETO, "", "Then the service moves to us-west-2 at once" VETO},
-        {OVERRIDE_PAUSE, "", "nocturnal: the pause ends in 2"},
+        {OVERRIDE_PAUSE, "", "nocturnal: the pause ends at 22:1"},
         {OVERRIDE_MAINTENANCE, "us-east-1", "us-west-2 as soon as the outage is confirmed" VETO},
         {OVERRIDE_MAINTENANCE, "us-west-2", "us-west-2 as soon as the other gates pass" VETO},
     };
@@ -110,7 +114,7 @@ TEST(test_the_end_of_cooldown_is_announced, SHOWN) {
     expect_page(ALARM_MOVE_SOON, NULL);
     uint64_t left_ms = policy_cooldown_end_ms(group.state, 0) - group.wall_ms;
     (void)group_run(&group, EVERYBODY, west_down, 1, left_ms - 20000, NULL);
-    expect_page(ALARM_MOVE_SOON, "the cooldown ends in 20s");
+    expect_page(ALARM_MOVE_SOON, "UTC (in 20s). Then the service moves to us-east-1");
 }
 
 TEST(test_a_paused_move_and_a_vetoed_undo_are_announced, SHOWN) {
@@ -139,7 +143,7 @@ TEST(test_an_answer_about_errors_does_not_cover_a_death, SHOWN) {
         pass(east_down, 20); /* perhaps by chance */
         expect_page(ALARM_SUSPECT, NULL);
         pass(east_down, 12);
-        expect_page(ALARM_SUSPECT, "us-east-1 is down");
+        expect_page(vetoes ? ALARM_BLOCKED : ALARM_SUSPECT, "us-east-1 is down");
         assert_int_equal(found.page_after_ms, 0);
         assert_false(is_moving(&group));
 
@@ -169,4 +173,89 @@ TEST(test_an_undo_waits_for_approval_to_leave_the_destination, SHOWN) {
     show(document_status, LEADER_PLACE);
     expect_text("approvals.0.command", "noctuactl approve --from us-west-2");
     expect_text("approvals.0.services.0.to", "us-east-1");
+}
+
+TEST(test_a_rejected_undo_waits_until_somebody_approves, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    set_mode(MODE_ADVISE);
+    begin_switchover(STEP_SWITCH);
+    pass(west_down, 155);
+    expect_page(ALARM_APPROVAL_WANTED, "waits, and needs a person");
+    assert_int_equal(group_choice(&group, COMMAND_REJECT, ""), CORE_OK);
+    set_mode(MODE_AUTO);
+    pass(west_down, 60);
+    assert_int_equal(group_execution(&group)->turn, TURN_NONE);
+    expect_page(ALARM_APPROVAL_WANTED, NULL);
+    expect_page(ALARM_BLOCKED, NULL);
+    expect_page(ALARM_MOVE_STOPPED, "only if you approve. To approve: noctuactl approve nocturnal");
+    struct command *approve = group_new(COMMAND_APPROVE);
+    approve->choice = (struct command_choice){
+        .service = "nocturnal", .to = "us-east-1", .epoch = group_service(&group)->epoch + 1};
+    assert_int_equal(group_do(&group, approve), CORE_OK);
+    pass(west_down, 2);
+    assert_int_equal(group_execution(&group)->turn, TURN_UNDO);
+}
+
+TEST(test_a_rejection_ends_with_the_trouble_that_it_was_about, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    set_mode(MODE_ADVISE);
+    begin_switchover(STEP_SWITCH);
+    pass(west_down, 155);
+    assert_int_equal(group_choice(&group, COMMAND_REJECT, ""), CORE_OK);
+    pass(all_up, 35);
+    pass(west_down, 155);
+    expect_page(ALARM_APPROVAL_WANTED, "us-west-2 is down");
+}
+
+TEST(test_the_end_of_a_veto_opens_no_second_countdown, SHOWN) {
+    let_east_die(0);
+    hold(OVERRIDE_VETO, "", 2 * MINUTE);
+    pass(east_down, 60);
+    struct command *end = group_new(COMMAND_OVERRIDE_END);
+    (void)TEXT_COPY(end->override.service, "nocturnal");
+    assert_int_equal(group_do(&group, end), CORE_OK);
+    (void)page_of(LEADER_PLACE, ALARM_SUSPECT);
+    assert_int_equal(found.page_after_ms, UINT32_MAX);
+}
+
+TEST(test_a_held_move_says_when_it_follows, SHOWN) {
+    hold(OVERRIDE_PAUSE, "", 10 * MINUTE);
+    pass(east_down, 60);
+    expect_page(ALARM_BLOCKED, "nocturnal does not move by itself yet: ");
+    expect_page(ALARM_BLOCKED, " UTC (in 9 minutes), it moves to us-west-2 at once");
+}
+
+/* A phone shows about 100 characters, and the pager puts the cluster's name first. */
+static void expect_start(enum alarm alarm, const char *wrong, const char *next) {
+    char start[100 - sizeof "nocturnal-prod:" + 1] = "";
+    (void)strncat(start, page_of(LEADER_PLACE, alarm), sizeof start - 1);
+    if (strstr(start, wrong) == NULL || strstr(start, next) == NULL) {
+        fail_msg("the page begins with '%s'", start);
+    }
+}
+
+TEST(test_a_page_begins_with_what_is_wrong_and_what_follows, SHOWN) {
+    let_east_die(0);
+    expect_start(ALARM_SUSPECT, "us-east-1 is down", "moves to us-west-2 in 30s");
+    assert_non_null(strstr(page_of(LEADER_PLACE, ALARM_SUSPECT), ". A veto must come before 22:1"));
+    pass(both_down, 40);
+    expect_start(ALARM_BLOCKED, "us-east-1 is down", "does not move by itself yet");
+
+    open_with(0);
+    give_east_errors(ERRORS_MANY);
+    expect_start(ALARM_ERRORS, "nocturnal has errors", "moves only if you order it");
+    give_east_errors(ERRORS_TOO_MANY);
+    expect_start(ALARM_SUSPECT, "us-east-1 fails many of its probes", "moves to us-west-2 in");
+
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    expect_start(ALARM_MOVING, "is moving to us-west-2", "you are paged if that fails");
+    pass(west_down, 130);
+    expect_start(ALARM_MOVE_STOPPED, "the move to us-west-2 waits", "may be given up");
+    pass(west_down, 30);
+    expect_start(ALARM_MOVE_TURNED, "Noctua gave up a move", "goes back to us-east-1");
+
+    for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
+        assert_in_range(strlen(alarm_doc(alarm)), 1, 70);
+    }
 }

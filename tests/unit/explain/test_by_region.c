@@ -123,10 +123,10 @@ TEST(test_the_failovers_of_each_dead_region_are_told, SHOWN) {
     let_two_regions_die(0);
     show(document_status, LEADER_PLACE);
     const char *summary = json_string_value(at("summary"));
-    assert_non_null(strstr(summary, "nocturnal, shop, mail failed over to us-west-2 0s ago, and "
+    assert_non_null(strstr(summary, "nocturnal, shop, mail failed over 0s ago to us-west-2, and "
                                     "us-east-1 is still down. "));
     assert_non_null(
-        strstr(summary, "files failed over to us-west-2 0s ago, and eu-west-1 is still down. "));
+        strstr(summary, "files failed over 0s ago to us-west-2, and eu-west-1 is still down. "));
 }
 
 TEST(test_finished_failovers_are_counted, SHOWN) {

@@ -119,8 +119,9 @@ TEST(test_overrides, SHOWN) {
     group.state->services[0].half_moved = true;
     show_status(LEADER_PLACE);
     EXPECT_CONCERNS(
-        {"HALF MOVED", "nocturnal", "epoch 1 is between two regions", "noctuactl status nocturnal"},
-        {"vetoed", "nocturnal", "by alice until 22:14:23Z, \"bad deploy\"",
+        {"HALF MOVED", "nocturnal", "epoch 1 is between two regions",
+         "noctuactl explain nocturnal"},
+        {"vetoed", "nocturnal", "by alice until 22:14:23 UTC (in 60s), \"bad deploy\"",
          "noctuactl unveto nocturnal"},
         {"paused", "nocturnal", "by alice until somebody ends it", "noctuactl resume nocturnal"});
     for (uint32_t i = 0; i < group.state->override_count; i++) {
@@ -128,7 +129,8 @@ TEST(test_overrides, SHOWN) {
     }
     show_status(LEADER_PLACE);
     expect_null("concerns.1.service");
-    expect_text("concerns.1.text", "all services: by alice until 22:14:23Z, \"bad deploy\"");
+    expect_text("concerns.1.text",
+                "all services: by alice until 22:14:23 UTC (in 60s), \"bad deploy\"");
     expect_text("concerns.1.command", "noctuactl unveto --all");
     expect_text("concerns.2.command", "noctuactl resume --all");
 }

@@ -54,7 +54,8 @@ TEST(test_a_runbook_that_hangs_pages_after_a_minute, SHOWN) {
     expect_status("SWITCH WAITS",
                   "The move of nocturnal to us-west-2 waits: runbook prepare is at step 1 of 2. "
                   "Users are in us-east-1, which is down; no region has the lease; before_switch "
-                  "may have made us-west-2 writable. If the runbook hasn't ended by 22:23:54Z, the "
+                  "may have made us-west-2 writable. If the runbook hasn't ended by 22:23:54 UTC "
+                  "(in 10 minutes), the "
                   "step fails. The run: noctuactl runs 31");
 }
 
@@ -66,9 +67,10 @@ TEST(test_a_failover_that_waits_for_copies_pages, SHOWN) {
     assert_int_not_equal(course_progress(group.state, 0), 0);
     stalled_ms = COURSE_STALLED_MS;
     expect_alarms(HELP);
-    expect_course("copies", "The move waits: us-west-2 has too few copies ready. Users are in "
-                            "us-east-1, which is down; no region has the lease. The move goes on "
-                            "when us-west-2 is ready. ready_within is over at 22:16:54Z.");
+    expect_course("copies",
+                  "The move waits: us-west-2 has too few copies ready. Users are in "
+                  "us-east-1, which is down; no region has the lease. The move goes on "
+                  "when us-west-2 is ready. ready_within is over at 22:16:54 UTC (in 3 minutes).");
 }
 
 TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
@@ -92,9 +94,10 @@ TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
     begin_step(STEP_CAPACITY);
     assert_int_equal(course_progress(group.state, 0), 0);
     expect_alarms(0);
-    expect_course("copies", "The move waits: us-west-2 has too few copies ready. Users are in "
-                            "us-east-1, which has errors and has the lease. The cut-over begins "
-                            "when us-west-2 is ready. ready_within is over at 22:16:54Z.");
+    expect_course("copies",
+                  "The move waits: us-west-2 has too few copies ready. Users are in "
+                  "us-east-1, which has errors and has the lease. The cut-over begins "
+                  "when us-west-2 is ready. ready_within is over at 22:16:54 UTC (in 3 minutes).");
     pass(east_down, 5);
     assert_int_not_equal(course_progress(group.state, 0), 0);
 }
@@ -276,7 +279,7 @@ TEST(test_a_redirection, SHOWN) {
     pass(only_north, 5);
     expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
                           "down; no region has the lease. Unless that changes, Noctua redirects "
-                          "the move to ca-central-1 at 22:14:25Z.");
+                          "the move to ca-central-1 at 22:14:25 UTC (in 26s).");
     pass(only_north, 30);
     group_carry_out(&group);
     expect_alarms(TURNED);
@@ -316,7 +319,7 @@ TEST(test_errors_say_why_a_cold_standby_is_not_tried_again, SHOWN) {
     show(document_status, LEADER_PLACE);
     expect_text("concerns.0.text",
                 "us-east-1 fails many of its probes, and moving won't help: us-west-2 failed to "
-                "start, so errors don't raise it again before 22:43:23Z");
+                "start, so errors don't raise it again before 22:43:23 UTC (in 30 minutes)");
 }
 
 TEST(test_at_level_4_records_wait_and_give_way, SHOWN) {
@@ -468,7 +471,7 @@ TEST(test_a_cold_standby_gets_the_users_of_a_dead_region, SHOWN) {
     pass(seen, 35);
     end_lease();
     expect_course_part(LEADER_PLACE, "doesn't pass its checks yet");
-    expect_course_part(LEADER_PLACE, "ready_within is over at 22:16:54Z");
+    expect_course_part(LEADER_PLACE, "ready_within is over at 22:16:54 UTC");
     pass(seen, 150);
     assert_true(move_may_take_step(group.state, 0, STEP_DNS));
 }
@@ -503,7 +506,8 @@ TEST(test_at_level_4_a_failover_outlasts_its_runbook_and_its_copies, SHOWN) {
     group.state->feature_level = group.supports = 4;
     begin_failover(east_down);
     carry_on_until(STEP_SWITCH);
-    expect_course_part(LEADER_PLACE, "ended by 22:23:54Z, the move goes on without it");
+    expect_course_part(LEADER_PLACE,
+                       "ended by 22:23:54 UTC (in 10 minutes), the move goes on without it");
 
     open_with(WITH_COPIES);
     group.state->feature_level = group.supports = 4;

@@ -371,7 +371,8 @@ TEST(test_the_sentence_names_every_service, SHOWN) {
 
 TEST(test_a_page_keeps_its_command_whole, SHOWN) {
     struct facts facts;
-    struct concern concern = {.text = "a text that is too long", .command = "noctuactl nodes"};
+    struct concern concern = {.page = "nocturnal: a text that is too long",
+                              .command = "noctuactl nodes"};
     char line[40];
     scene_facts(&group, LEADER_PLACE, &facts);
     concern_line(&facts, &concern, line, sizeof line);

@@ -139,7 +139,7 @@ TEST(test_what_passes_is_done) {
         {maintain_active, "maintenance", "warning", "us-east-1, until ", false},
         {half_move, "in_progress", "FAIL", "half-moved", false},
         {owe, "debts", "FAIL", "8", false},
-        {cool, "cooldown", "warning", " (in 30m", false},
+        {cool, "cooldown", "warning", " UTC (in 30 minutes)", false},
         {cooled, "cooldown", "pass", "", true},
         {moved_often, "flapping", "warning", "2, until ", false},
         {flap, "flapping", "pass", "", true},

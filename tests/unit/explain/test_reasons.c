@@ -124,7 +124,7 @@ TEST(test_each_objection_is_named_with_the_coming_turn, TOLD) {
         (void)snprintf(said, sizeof said,
                        "waits: us-west-2 %s. Users are in us-east-1, which is down; no region has "
                        "the lease. Unless that changes, Noctua redirects the move to north at "
-                       "22:14:56Z.",
+                       "22:14:56 UTC (in 30s).",
                        objections[i].now);
         expect_course(said);
         expect_text("reason", objections[i].word);
@@ -137,7 +137,7 @@ TEST(test_each_objection_is_named_with_the_coming_turn, TOLD) {
 TEST(test_the_three_turns_are_announced, TOLD) {
     open_failover(0);
     rule(EAST, ALLOW_PREPARING, REASON_RECOVERED, played->wall_ms + 30000);
-    expect_course("Unless that changes, Noctua ends the move at 22:14:56Z.");
+    expect_course("Unless that changes, Noctua ends the move at 22:14:56 UTC (in 30s).");
     rule(EAST, ALLOW_PREPARING, REASON_RECOVERED, played->wall_ms);
     expect_course("Noctua ends the move now.");
     rule(NORTH, ALLOW_PREPARING, REASON_DOWN, played->wall_ms);
@@ -191,7 +191,8 @@ TEST(test_a_region_that_may_only_look_dead_waits_for_dns, TOLD) {
     open_failover(0);
     rule(WEST, ALLOW_PREPARING, REASON_NO_DNS, 0);
     group_service(played)->ruling.certain_ms = played->wall_ms + 30000;
-    expect_course("when us-west-2 can get the users, or at 22:14:56Z if us-east-1 is still down.");
+    expect_course("when us-west-2 can get the users, or at 22:14:56 UTC (in 30s) if us-east-1 is "
+                  "still down.");
 }
 
 static json_t *explanation_of_service(const struct facts *facts) {

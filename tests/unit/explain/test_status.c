@@ -179,8 +179,9 @@ TEST(test_status_of_slow_probes, SHOWN) {
     expect_text("services.0.if_active_died", "moves in 18s to 28s");
     assert_non_null(strstr(json_string_value(at("summary")), "to us-west-2 in 18s to 28s, "));
     show_service(document_service, LEADER_PLACE);
-    expect_text("sentence",
-                "The service moves to us-west-2 in 18s to 28s. A veto must come before 22:13:54Z.");
+    expect_text(
+        "sentence",
+        "The service moves to us-west-2 in 18s to 28s. A veto must come before 22:13:54 UTC.");
     group.state->spec.services[0].policy.confirm_ms = 10000;
     show(document_status, LEADER_PLACE);
     assert_non_null(strstr(json_string_value(at("summary")), "to us-west-2 within 28s, "));
@@ -230,12 +231,12 @@ TEST(test_service, SHOWN) {
     expect_number("suspect.confirming_ms", 12000);
     expect_text("suspect.moves_to", "us-west-2");
     expect_text("sentence",
-                "The service moves to us-west-2 in 18s. A veto must come before 22:13:54Z.");
+                "The service moves to us-west-2 in 18s. A veto must come before 22:13:54 UTC.");
     /* A follower knows its own stopwatch, and no clocks. */
     show_service(document_service, 2);
     expect_number("suspect.confirming_ms", 12000);
     expect_text("sentence",
-                "The service moves to us-west-2 in 18s. A veto must come before 22:13:54Z.");
+                "The service moves to us-west-2 in 18s. A veto must come before 22:13:54 UTC.");
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 60000), CORE_OK);
     show_service(document_service, LEADER_PLACE);
     expect_text("sentence", "The service stays in us-east-1: alice vetoed moves 0s ago.");

@@ -122,7 +122,11 @@ static struct incident_cause *add(enum alarm alarm, const char *service) {
     char *name = scene.names[scene.cause_count];
     struct incident_cause *cause = &scene.causes[scene.cause_count++];
     assert_true(text_copy(name, NAME_SIZE, service));
-    *cause = (struct incident_cause){.alarm = alarm, .service = name, .region = EAST, .line = name};
+    *cause = (struct incident_cause){.alarm = alarm,
+                                     .service = name,
+                                     .region = EAST,
+                                     .line = name,
+                                     .statement_length = strlen(name)};
     return cause;
 }
 
@@ -326,7 +330,38 @@ TEST(a_regions_countdown_names_a_command_for_that_region, set_up, tear_down) {
     add_many(ALARM_MOVE_SOON, 1, 6);
     scene.causes[3].announces = true;
     pass(INCIDENTS_GATHER_MS + LOOK_MS);
-    assert_non_null(strstr(last_text("summary"), "To stop them: noctuactl maintenance " EAST));
+    assert_non_null(strstr(last_text("summary"), "test: 6 services: s4. "));
+    assert_non_null(strstr(last_text("summary"), "To stop the moves: noctuactl maintenance " EAST));
+}
+
+TEST(a_regions_page_is_repeated_when_an_outage_gets_worse, set_up, tear_down) {
+    add_many(ALARM_APPROVAL_WANTED, 1, 6);
+    pass(60000);
+    assert_got("+approval_wanted/region:" EAST " ");
+    scene.causes[2].news = scene.causes[4].news = 7;
+    pass(60000);
+    assert_got("+approval_wanted/region:" EAST " ");
+    assert_string_equal(last_text("summary"),
+                        "test: 6 services: s3. The alarm is about " EAST ", for s1, s2, s3, s4, "
+                        "s5, s6; noctuactl approve --from " EAST);
+    assert_int_equal(last_service_count(), 6);
+}
+
+TEST(a_cause_that_vanishes_for_a_moment_keeps_its_incident, set_up, tear_down) {
+    add(ALARM_BLOCKED, "shop");
+    pass(60000);
+    assert_got("+blocked/shop ");
+    for (int gap = 0; gap < 3; gap++) {
+        scene.cause_count = 0;
+        pass(INCIDENTS_GONE_MS);
+        add(ALARM_BLOCKED, "shop")->line = "another text";
+        pass(10000);
+        assert_got("+blocked/shop ");
+        assert_string_equal(last_text("summary"), "test: another text");
+    }
+    scene.cause_count = 0;
+    pass(INCIDENTS_GONE_MS + LOOK_MS);
+    assert_got("-blocked/shop ");
 }
 
 TEST(six_services_one_after_the_other_have_one, set_up, tear_down) {
@@ -336,7 +371,7 @@ TEST(six_services_one_after_the_other_have_one, set_up, tear_down) {
     }
     pass(INCIDENTS_GATHER_MS);
     assert_got("+suspect/region:" EAST " ");
-    assert_non_null(strstr(last_text("summary"), EAST ", 6 services: s1, s2, s3, s4, s5, s6; "));
+    assert_non_null(strstr(last_text("summary"), EAST ", for s1, s2, s3, s4, s5, s6; "));
     assert_string_equal(last_text("region"), EAST);
     add_many(ALARM_SUSPECT, 7, 1);
     pass(INCIDENTS_GATHER_MS + LOOK_MS);
@@ -363,6 +398,7 @@ TEST(a_service_that_stays_behind_gets_its_own, set_up, tear_down) {
     assert_got("+approval_wanted/region:" EAST " ");
     pass(LOOK_MS);
     assert_non_null(strstr(scene.got, "+approval_wanted/s1 "));
+    pass(INCIDENTS_GONE_MS);
     assert_non_null(strstr(scene.got, "-approval_wanted/region:" EAST " "));
 }
 
@@ -415,10 +451,12 @@ TEST(an_end_follows_only_a_beginning_that_may_have_arrived, set_up, tear_down) {
         scene.answer = (struct http_response){.error.code = ERROR_TIMEOUT, .sent = sent};
         add(ALARM_DOWN, "shop");
         pass(LOOK_MS);
-        scene.answer = accepted;
         scene.cause_count = 0;
+        pass(INCIDENTS_GONE_MS + LOOK_MS);
+        scene.answer = accepted;
         pass(60000);
-        assert_got(sent ? "+down/shop -down/shop " : "");
+        assert_true(sent ? strstr(scene.got, "+down/shop -down/shop ") != NULL
+                         : scene.got[0] == '\0');
         assert_true(pager_is_told(scene.pager));
     }
 }

@@ -277,7 +277,8 @@ TEST(test_end_of_an_override, set_up, tear_down) {
     const Noctua__Reply *reply = ask(&tester, &request);
     expect(reply, 0, "");
     assert_int_equal(s->overrides[0].until_ms, node.group.wall_ms + 60000);
-    assert_string_equal(reply->message, "paused until 22:14:23Z by alice. Nothing was sent.");
+    assert_string_equal(reply->message,
+                        "paused until 22:14:23 UTC (in 60s) by alice. Nothing was sent.");
     make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__PAUSE, 60000);
     request.wall_ms = node.group.wall_ms + 5000;
     expect(ask(&tester, &request), 0, "");
@@ -320,8 +321,8 @@ TEST(test_veto_too_late, set_up, tear_down) {
     expect(reply, 3, "TOO_LATE");
     assert_string_equal(
         reply->message,
-        "too late: epoch 2 began 22:13:23; dns running. Try: noctuactl cancel nocturnal "
-        "--reason \"...\"");
+        "too late: epoch 2 began at 22:13:23 UTC. It has already moved a part of the service. To "
+        "follow it: noctuactl watch nocturnal");
     assert_int_equal(node.group.state->override_count, 0);
     leave(&tester);
 }
@@ -354,7 +355,7 @@ TEST(test_a_move_that_gives_way_can_be_vetoed, set_up, tear_down) {
     leave(&tester);
 }
 
-TEST(test_reject_says_how_to_hold_an_undo, set_up, tear_down) {
+TEST(test_an_undo_can_be_rejected, set_up, tear_down) {
     static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
     static struct tester tester;
     open_as(&tester, OPERATOR);
@@ -367,8 +368,8 @@ TEST(test_reject_says_how_to_hold_an_undo, set_up, tear_down) {
         (struct step){.kind = STEP_PROMOTE, .phase = STEP_DONE, .attempts = 1};
     (void)group_run(&node.group, EVERYBODY, west_down, 40, 1000, NULL);
     const Noctua__Reply *reply = ask_choice(&tester, NOCTUA__CHOICE_REQUEST__KIND__REJECT, "");
-    expect(reply, 3, "NOT_SUSPECTED");
-    assert_non_null(strstr(reply->message, "noctuactl veto nocturnal"));
+    expect(reply, 0, "");
+    assert_non_null(strstr(reply->message, "the move of nocturnal keeps waiting for us-west-2"));
     leave(&tester);
 }
 

@@ -76,7 +76,9 @@ enum leaders_word { LEADER_IS_SILENT, LEADER_SAYS_OPEN, LEADER_SAYS_OVER };
  * there is no recent list. */
 enum leaders_word incident_memory_leaders_word(const struct incident_memory *memory,
                                                const struct incident_key *key, uint64_t now_ms);
-/* Saves the open incidents. A leader also sends them to the other nodes. */
+/* Saves the open incidents. */
+void incident_memory_save(struct alarms *alarms);
+/* The same, but a leader also sends them to the other nodes. */
 void incident_memory_save_and_share(struct alarms *alarms, const struct facts *facts);
 
 /* --- incident_file.c --- */

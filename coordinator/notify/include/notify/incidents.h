@@ -23,6 +23,9 @@
 #define INCIDENTS_JOIN_MS 30000
 /* The last few services of a region's incident get their own incidents after this time. */
 #define INCIDENTS_SPLIT_OFF_MS 20000
+/* An incident ends only when its cause has been gone for this long. A cause often vanishes for a
+ * moment: in an election, when a node catches up, or between two confirm windows. */
+#define INCIDENTS_GONE_MS 3000
 
 /* A concern that pages. */
 struct incident_cause {
@@ -35,6 +38,7 @@ struct incident_cause {
     uint64_t news;  /* as in struct concern */
     bool announces; /* as in struct concern */
     const char *line;
+    size_t statement_length; /* of the part of `line` before its command */
 };
 
 struct incidents {

@@ -43,7 +43,11 @@ void pager_configure(struct pager *pager, const struct pager_receivers *receiver
 void pager_begin(struct pager *pager, const struct incident_key *key, const char *detail,
                  const char *services);
 /* The open incident has one more cause: receivers get the new text under the same key. */
-void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail);
+void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail,
+                       const char *services);
+/* Notes that the open incident has no cause now, and returns for how long that has been so. If a
+ * cause returns, pager_begin sends its text under the same key. */
+uint64_t pager_note_gone(struct pager *pager, const struct incident_key *key, uint64_t now_ms);
 /* An earlier process or another node has begun the incident. The incident stays open, and nothing
  * is sent for it before pager_begin or pager_end. */
 void pager_inherit(struct pager *pager, const struct incident *incident);

@@ -57,10 +57,11 @@ void concerns_of_service(const struct facts *facts, uint32_t service, concern_vi
  * log knows only the past. */
 bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t service);
 
-/* Writes the concern as the one-line text of an alarm: "shop: us-east-1 is down; noctuactl approve
- * shop". If `size` is too small, the description is cut short so that the command stays whole. */
-void concern_line(const struct facts *facts, const struct concern *concern, char *line,
-                  size_t size);
+/* Writes the concern as the one-line text of an alarm, which ends with the command, and returns the
+ * length of what stands before that end. If `size` is too small, the description is cut short so
+ * that the command stays whole. */
+size_t concern_line(const struct facts *facts, const struct concern *concern, char *line,
+                    size_t size);
 
 /* Writes the concern's text, sentence and command for an outage of the active region. All concerns
  * about outages call this function, and so does `noctuactl explain`. */

@@ -43,6 +43,11 @@ bool facts_awaits_probes(const struct facts *facts, uint32_t service, uint32_t r
  * that the nodes report. */
 json_t *document_errors(const struct facts *facts, uint32_t service);
 
+/* The two halves of document_say_errors: the share, and the check in parentheses. */
+void document_say_error_share(const struct facts *facts, uint32_t service, uint32_t region,
+                              char text[CONCERN_TEXT_SIZE]);
+void document_say_error_check(const struct facts *facts, uint32_t service, uint32_t region,
+                              char text[CONCERN_TEXT_SIZE]);
 /* Appends to `text` how many of the region's probes fail, for example "us-east-1 fails 38% of its
  * probes (check api: status 503)". */
 void document_say_errors(const struct facts *facts, uint32_t service, uint32_t region,

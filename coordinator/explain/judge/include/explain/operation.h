@@ -32,4 +32,8 @@ void operation_say_under_way(const struct facts *facts, uint32_t service,
 void operation_advise_adoption(const struct facts *facts, uint32_t service, uint32_t to,
                                char command[CONCERN_TEXT_SIZE]);
 
+/* Whether `cancel` would leave the service whole. That is not so once a move has promoted or
+ * switched, and only then is `cancel` bad advice. */
+bool operation_may_be_cut_short(const struct service *service);
+
 #endif

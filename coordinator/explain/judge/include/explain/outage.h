@@ -105,4 +105,8 @@ int outage_least_spare_observers(const struct facts *facts, bool for_alarm);
 const char *outage_scope_of_missing_votes(const struct facts *facts, bool for_alarm,
                                           char text[CONCERN_TEXT_SIZE]);
 
+/* If there is a reason to doubt that a move would end the service's trouble, appends that reason
+ * and returns true. Pages and `status` then advise no move, but `explain` still lists the moves. */
+bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CONCERN_TEXT_SIZE]);
+
 #endif

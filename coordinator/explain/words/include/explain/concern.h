@@ -53,8 +53,8 @@ struct concern {
     /* True if the concern announces an automatic move. Its page then ends as `sentence` does, with
      * the command that stops the move. */
     bool announces;
-    /* True if a blocked move begins, without another countdown, when its obstacle is gone. */
-    bool may_move;
+    /* True if the summary of `status` leaves the sentence out when it tells of a failover. */
+    bool is_expected_after_failover;
 
     /* A complete sentence about the concern that can be understood without any context, for example
      * "shop is between two regions." */
@@ -68,6 +68,9 @@ struct concern {
     /* The details of the concern, which are shown after the service's name. This text doesn't end
      * with a full stop. */
     char text[CONCERN_TEXT_SIZE];
+    /* The page's text before its command, if the alarm's own words (base/alarms.def) followed by
+     * `text` wouldn't do. Its first words say what is wrong, and what happens next. */
+    char page[CONCERN_TEXT_SIZE];
     /* A command line that would help a person in the present situation; "" if there is none. */
     char command[CONCERN_TEXT_SIZE];
 };
@@ -87,5 +90,7 @@ void concern_offer(struct concern *concern, const char *purpose, const char *com
 /* Appends `words` to concern->sentence. Then it appends ". PURPOSE: COMMAND" as concern_offer does,
  * where COMMAND is concern->command, which the caller must have set before. */
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
+/* Begins concern->page with the concern's sentence, without its command or its full stop. */
+void concern_begin_page(struct concern *concern);
 
 #endif

@@ -7,6 +7,7 @@
 #include <stdarg.h>
 
 #include "base/advice.h"
+#include "base/advice.h"
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "explain/facts.h"
@@ -71,10 +72,13 @@ char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
 /* Like document_duration, but without fractions of a second. */
 char *document_whole_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
 
-/* Formats the time of day in UTC: "03:07:41Z". */
+/* Writes the command that ends the veto, pause or maintenance, and returns `command`. */
+const char *document_end_command(const struct override *held, char command[ADVICE_SIZE]);
+
+/* Formats the time of day: "03:07:41 UTC". */
 char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
-/* Formats a future time. If it is less than a day away, the result is only the time of day, as from
- * document_clock. Otherwise the result includes the date. */
+/* Formats a future time for a reader in any time zone: "03:07:41 UTC (in 29 minutes)". A time that
+ * is a day or more away has its date instead: "2026-01-31 03:07:41 UTC". */
 char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
                              char text[CLOCK_TEXT_SIZE]);
 

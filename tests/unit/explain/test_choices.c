@@ -1,0 +1,111 @@
+/* The commands that a refusal, a page or `status` names help in the present situation. */
+#include <string.h>
+
+#include "test.h"
+#include "base/text.h"
+#include "explain/documents.h"
+#include "move_scene.h"
+
+static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
+
+static void refuse(enum execution_kind kind, uint32_t to) {
+    struct facts facts;
+    struct move_preview asked;
+    look(&facts, LEADER_PLACE);
+    assert_int_equal(preview_move(&facts, 0, kind, to, 0, &asked), CORE_OK);
+    assert_int_not_equal(asked.failing, 0);
+    keep(document_explain(&facts, 0, &asked));
+}
+
+static void expect_choices(const char *first, const char *second) {
+    expect_text("choices.0", first);
+    if (second != NULL) {
+        expect_text("choices.1", second);
+    }
+    assert_int_equal(json_array_size(at("choices")), second == NULL ? 1 : 2);
+}
+
+static bool summary_has(const char *part) {
+    show(document_status, LEADER_PLACE);
+    return strstr(json_string_value(at("summary")), part) != NULL;
+}
+
+TEST(test_a_refusal_offers_the_command_that_was_refused, SHOWN) {
+    static const char unveto[] = "end the veto, and repeat the command: noctuactl unveto nocturnal";
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    refuse(EXECUTION_SWITCHOVER, WEST);
+    expect_choices(unveto,
+                   "noctuactl switchover nocturnal --to us-west-2 --skip vetoed --reason \"...\"");
+    refuse(EXECUTION_FAILOVER, WEST);
+    expect_choices(unveto,
+                   "noctuactl failover nocturnal --to us-west-2 --skip vetoed --reason \"...\"");
+    refuse(EXECUTION_REPAIR, EAST);
+    expect_choices(unveto, "repeat the command with --reason, and with --skip for: vetoed");
+}
+
+TEST(test_a_switchover_out_of_a_dead_region_is_told_of_the_failover, SHOWN) {
+    let_east_die(0);
+    refuse(EXECUTION_SWITCHOVER, WEST);
+    expect_choices("a switchover needs the old region: noctuactl failover nocturnal --to us-west-2 "
+                   "--reason \"...\"",
+                   NULL);
+}
+
+TEST(test_no_refusal_leads_into_a_dead_region, SHOWN) {
+    pass(west_down, 10);
+    refuse(EXECUTION_SWITCHOVER, WEST);
+    expect_choices("the new region looks down, so --skip target_healthy helps only if its checks "
+                   "are wrong; what they got: noctuactl status nocturnal",
+                   NULL);
+}
+
+TEST(test_cancel_is_advised_only_while_it_leaves_the_service_whole, SHOWN) {
+    static const char watch[] =
+        "repeat the command when the open operation has ended: noctuactl watch nocturnal";
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_LEASE);
+    assert_true(summary_has("To stop it: noctuactl cancel"));
+    refuse(EXECUTION_REPAIR, EAST);
+    expect_choices(watch, "or end that operation: noctuactl cancel nocturnal --reason \"...\"");
+    carry_on_until(STEP_SWITCH);
+    assert_true(summary_has("To follow it: noctuactl watch"));
+    refuse(EXECUTION_REPAIR, EAST);
+    expect_choices(watch, NULL);
+}
+
+TEST(test_a_failure_that_follows_the_users_gets_no_third_move, SHOWN) {
+    begin_failover(east_down);
+    group_carry_out(&group);
+    pass(all_up, 60);
+    pass(west_down, 40);
+    assert_true(summary_has("To move it: noctuactl failover nocturnal --to us-east-1"));
+    assert_int_equal(group_move(&group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
+    group_carry_out(&group);
+    pass(all_up, 60);
+    pass(east_down, 40);
+    assert_true(summary_has("it has moved 2 times within an hour, so the failure may follow"));
+    assert_true(summary_has("The choices: noctuactl explain nocturnal"));
+}
+
+TEST(test_no_move_is_advised_while_a_person_reruns_before_switch, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-east-1", 0), CORE_OK);
+    struct command *run = group_new(COMMAND_RUN);
+    (void)TEXT_COPY(run->run.service, "nocturnal");
+    (void)TEXT_COPY(run->run.runbook, "prepare");
+    run->run.spec_index = group.state->spec_index;
+    assert_int_equal(group_do(&group, run), CORE_OK);
+    pass(east_down, 10);
+    assert_true(summary_has("runbook prepare is running, and may be the cause"));
+    assert_false(summary_has("noctuactl failover"));
+}
+
+TEST(test_the_summary_after_a_failover_says_only_what_happened, SHOWN) {
+    begin_failover(east_down);
+    group_carry_out(&group);
+    (void)group_run(&group, EVERYBODY & ~1u, east_down, 10, 1000, NULL);
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.0.word", "too few observers");
+    expect_text("summary",
+                "nocturnal failed over 10s ago to us-west-2, and us-east-1 is still down.");
+}
