@@ -246,7 +246,9 @@ class PowerDns(Authority):
             self.manage("create-secondary-zone", self.zone, f"{self.primary[0]}:{self.primary[1]}")
         else:
             self.manage("load-zone", self.zone, self.zone_file)
-            self.manage("set-kind", self.zone, "primary")
+            # For a zone of the kind "primary", a thread records each notified serial. An update that meets this
+            # write finds SQLite locked, and gets SERVFAIL.
+            self.manage("set-kind", self.zone, "primary" if self.notify else "native")
             self.manage("set-meta", self.zone, "NOTIFY-DNSUPDATE", "1")
         for key in self.keys:
             self.manage("import-tsig-key", key.name, key.algorithm, key.secret)
