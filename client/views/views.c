@@ -116,7 +116,7 @@ void view_errors(const json_t *document, FILE *out) {
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         (void)fprintf(out,
-                      "Failed probes in %s: %" PRIu64 "%% now (check %s), at worst %" PRIu64
+                      "Failed probes in %s: %" PRIu64 "%% lately (check %s), at worst %" PRIu64
                       "%% in 24 hours.\n",
                       field_text(row, "region"), field_u64(row, "percent"),
                       field_text(row, "check"), field_u64(row, "day_percent"));
@@ -299,9 +299,9 @@ void view_plan(const json_t *document, FILE *out) {
         const json_t *gate = json_array_get(gates, i);
         const char *result = field_text(gate, "result");
         if (text_equal(result, "FAIL") || text_equal(result, "skipped")) {
-            (void)fprintf(out, "  %s %s: %s (limit %s); %s\n", field_text(gate, "gate"), result,
-                          field_text(gate, "value"), field_text(gate, "limit"),
-                          field_text(gate, "doc"));
+            (void)fprintf(out, "  %s %s: %s (limit %s); it passes when %s\n",
+                          field_text(gate, "gate"), result, field_text(gate, "value"),
+                          field_text(gate, "limit"), field_text(gate, "doc"));
         }
     }
     view_list(json_object_get(document, "choices"), "Choices:\n  ", out);

@@ -47,7 +47,7 @@ static bool is_in_upgrade(const struct alarms *alarms, uint64_t now_ms) {
 }
 
 /* Inherits the alarm's incident under the previous version's key. No cause is ever noted under that
- * key, so the incident ends in this round. */
+ * key, so the incident soon ends. */
 static void end_old_key(struct alarms *alarms, enum alarm alarm) {
     const struct incident old = {{alarm, ""}, true, {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
     if ((alarms->old_keys & ALARM_BIT(alarm)) != 0) {
@@ -103,6 +103,10 @@ static void note_concern(void *context, const struct concern *concern) {
         .told_once = concern->told_once,
         .news = concern->news,
         .announces = concern->announces,
+        .moves_wall_ms = concern->moves_wall_ms,
+        .outlook = concern->outlook,
+        .is_hidden = concern->hidden,
+        .url_works = of_service && outage_url_works(&state->services[concern->service].outage),
         .line = line,
         .statement_length = statement_length,
     };

@@ -15,7 +15,10 @@
 #define JUST_STARTED_MS 20000
 /* The limits for the parts of a region's page; the field `services` has all names. */
 #define EXAMPLE_MAX_BYTES 300
-#define NAMES_END_BYTES 540
+#define NAMES_END_BYTES 500
+
+#define ASKS_FOR_COMMAND                                                                           \
+    (ALARM_BIT(ALARM_APPROVAL_WANTED) | ALARM_BIT(ALARM_BLOCKED) | ALARM_BIT(ALARM_DOWN))
 
 enum watch_phase {
     WATCH_WAITS,   /* waits for page_after_ms, or for more services of its region */
@@ -38,12 +41,15 @@ struct watch {
     enum watch_phase phase;
     char region[NAME_SIZE];
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
-    bool is_crowded, announces;
+    bool is_crowded, announces, url_works;
     bool told_once; /* as in the cause that was noted last */
     /* This alarm is the only page of an outage that a person has decided about. */
     bool is_only_page;
     bool has_news;       /* in this round, a cause has a higher `news` than was paged */
     uint64_t news;       /* the highest `news` of a cause that was paged */
+    uint32_t outlook;    /* that was paged */
+    uint64_t outlook_ms; /* when the cause last had that outlook */
+    uint64_t moves_wall_ms;
     uint64_t since_ms;   /* since when the cause has held */
     uint64_t due_ms;     /* when the alarm first became due; 0 if it has not */
     uint64_t grouped_ms; /* when its region's incident began */
@@ -158,8 +164,16 @@ static bool is_silenced(const struct incidents *incidents, const struct outage_m
     return cause->told_once && outage->was_paged && (own == NULL || !own->is_only_page);
 }
 
+static struct incident_key key_of_region(enum alarm alarm, const char *region) {
+    struct incident_key key = {.alarm = alarm};
+    (void)snprintf(key.subject, sizeof key.subject, INCIDENT_REGION_PREFIX "%s", region);
+    return key;
+}
+
 static void keep_line(struct watch *watch, const struct incident_cause *cause) {
     watch->announces = cause->announces;
+    watch->url_works = cause->url_works;
+    watch->moves_wall_ms = cause->moves_wall_ms;
     watch->statement_length = cause->statement_length;
     (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
 }
@@ -176,17 +190,26 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
     watch->told_once = cause->told_once;
     bool stays = watch->phase == WATCH_ALONE ||
                  (watch->phase == WATCH_GROUPED && text_equal(watch->region, cause->region));
-    if (stays && cause->news > watch->news) {
+    if (!stays || cause->is_hidden || cause->outlook == watch->outlook) {
+        watch->outlook_ms = now_ms;
+    }
+    if (!stays) {
+        watch->outlook = cause->outlook;
+    } else if (cause->news > watch->news || now_ms - watch->outlook_ms >= INCIDENTS_OUTLOOK_MS) {
         watch->has_news = watch->is_due = true;
-        watch->news = cause->news;
+        watch->news = cause->news > watch->news ? cause->news : watch->news;
+        watch->outlook = cause->outlook;
+        watch->outlook_ms = now_ms;
         keep_line(watch, cause);
     }
     if (watch->is_due) {
         return;
     }
+    const struct incident_key of_region = key_of_region(cause->alarm, cause->region);
     watch->is_due = watch->phase != WATCH_WAITS ||
                     now_ms - watch->since_ms >= cause->page_after_ms ||
-                    pager_is_open(incidents->pager, &watch->key);
+                    pager_is_open(incidents->pager, &watch->key) ||
+                    pager_has_lost_cause(incidents->pager, &of_region);
     if (!watch->is_due) {
         return;
     }
@@ -227,11 +250,10 @@ static bool belongs_to_crowd(const struct watch *watch, const struct crowd *crow
 }
 
 static struct crowd crowd_of(const struct incidents *incidents, const struct watch *member) {
-    struct crowd crowd = {
-        .key.alarm = member->key.alarm, .region = member->region, .first_due_ms = UINT64_MAX};
+    struct crowd crowd = {.key = key_of_region(member->key.alarm, member->region),
+                          .region = member->region,
+                          .first_due_ms = UINT64_MAX};
     const struct watch *watch;
-    (void)snprintf(crowd.key.subject, sizeof crowd.key.subject, INCIDENT_REGION_PREFIX "%s",
-                   member->region);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
         if (belongs_to_crowd(watch, &crowd) && watch->phase == WATCH_GROUPED) {
             crowd.grouped_count++;
@@ -247,15 +269,24 @@ static struct crowd crowd_of(const struct incidents *incidents, const struct wat
     return crowd;
 }
 
-/* Returns the service whose text stands for all in the region's page: the first that has news or
- * announces a move, or else the first of all. */
+/* Whether `a` is a better example in its region's page than `b`. The move that comes first sets the
+ * reader's deadline. Otherwise a service whose users are served must not speak for the others. */
+static bool is_better_example(const struct watch *a, const struct watch *b) {
+    if (a->announces != b->announces) {
+        return a->announces;
+    }
+    if (a->announces && a->moves_wall_ms / 1000 != b->moves_wall_ms / 1000) {
+        return a->moves_wall_ms < b->moves_wall_ms;
+    }
+    return a->url_works != b->url_works ? b->url_works : a->has_news && !b->has_news;
+}
+
 static const struct watch *find_example(const struct incidents *incidents,
                                         const struct crowd *crowd) {
     const struct watch *watch, *example = NULL;
     TAILQ_FOREACH(watch, &incidents->watches, link) {
         if (belongs_to_crowd(watch, crowd) &&
-            (example == NULL ||
-             watch->has_news + 2 * watch->announces > example->has_news + 2 * example->announces)) {
+            (example == NULL || is_better_example(watch, example))) {
             example = watch;
         }
     }
@@ -264,7 +295,7 @@ static const struct watch *find_example(const struct incidents *incidents,
 }
 
 /* Adds the waiting services to their region's incident, and pages with a text such as "7 services:
- * us-east-1 is down. a moves to us-west-2 in 30s. This concerns a, b, ...; noctuactl status". */
+ * us-east-1 is down. a moves to us-west-2 in 30s. Affected in us-east-1: a, b, ...". */
 static void begin_region_incident(struct incidents *incidents, const struct crowd *crowd,
                                   uint64_t now_ms) {
     const struct watch *example = find_example(incidents, crowd);
@@ -272,10 +303,10 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
     char detail[PAGER_DETAIL_SIZE] = "";
     struct watch *watch;
     uint32_t count = crowd->grouped_count + crowd->waiting_count;
-    uint32_t named_count = 0;
+    uint32_t named_count = 0, served_count = 0;
     bool is_cut = example->statement_length > EXAMPLE_MAX_BYTES;
     buffer_init(&names, 0);
-    (void)TEXT_APPEND(detail, "%u services: %.*s%s. The alarm is about %s, for", count,
+    (void)TEXT_APPEND(detail, "%u services: %.*s%s. Affected in %s:", count,
                       is_cut ? EXAMPLE_MAX_BYTES : (int)example->statement_length, example->line,
                       is_cut ? ".." : "", crowd->region);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
@@ -287,6 +318,7 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
             pager_end(incidents->pager, &watch->key);
         }
         watch->phase = WATCH_GROUPED;
+        served_count += watch->url_works;
         watch->has_news = false;
         watch->grouped_ms = crowd->grouped_count > 0 ? crowd->grouped_ms : now_ms;
         buffer_append_format(&names, "%s%s", names.size_bytes == 0 ? "" : " ", watch->key.subject);
@@ -296,6 +328,9 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
     }
     if (named_count < count) {
         (void)TEXT_APPEND(detail, " and %u more", count - named_count);
+    }
+    if (served_count > 0) {
+        (void)TEXT_APPEND(detail, ". The public URL works for %u of them", served_count);
     }
     if (example->announces) {
         /* A veto of all services would also block the failovers out of other regions. */
@@ -356,8 +391,9 @@ static void forget_ended_causes(struct incidents *incidents, uint64_t now_ms) {
     for (struct watch *watch = next; watch != NULL; watch = next) {
         next = TAILQ_NEXT(watch, link);
         /* If a cause ends while its watch waits for more services of the region, the cause is still
-         * paged. */
-        watch->is_due = watch->is_due || (watch->phase == WATCH_WAITS && watch->due_ms != 0);
+         * paged, unless its page would ask for a command that is no longer needed. */
+        watch->is_due = watch->is_due || (watch->phase == WATCH_WAITS && watch->due_ms != 0 &&
+                                          (ALARM_BIT(watch->key.alarm) & ASKS_FOR_COMMAND) == 0);
         if (watch->is_noted || watch->is_due) {
             TAILQ_INSERT_TAIL(&incidents->watches, watch, link);
         } else {

@@ -353,6 +353,9 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     bool was_begun = page->edition != 0;
     bool is_same =
         services == NULL || (page->services != NULL && text_equal(services, page->services));
+    /* A retry or a repetition must carry the present text, even if this call sends nothing. */
+    (void)snprintf(page->detail, sizeof page->detail, "%s", detail);
+    (void)text_make_line(text_clean(page->detail));
     if (was_begun && page->incident.holds && is_same && page->gone_ms == 0) {
         return;
     }
@@ -360,8 +363,6 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     for (size_t r = 0; was_begun && r < INCIDENT_RECEIVER_COUNT; r++) {
         tell_again(&page->deliveries[r]);
     }
-    (void)snprintf(page->detail, sizeof page->detail, "%s", detail);
-    (void)text_make_line(text_clean(page->detail));
     free(page->services);
     page->services = services == NULL ? NULL : allocate_text(services);
     page->edition++;
@@ -403,6 +404,11 @@ uint64_t pager_note_gone(struct pager *pager, const struct incident_key *key, ui
     assert(page != NULL);
     page->gone_ms = page->gone_ms == 0 ? now_ms : page->gone_ms;
     return now_ms - page->gone_ms;
+}
+
+bool pager_has_lost_cause(const struct pager *pager, const struct incident_key *key) {
+    const struct page *page = find_page(pager, key);
+    return page != NULL && page->incident.holds && page->edition != 0 && page->gone_ms != 0;
 }
 
 void pager_end(struct pager *pager, const struct incident_key *key) {

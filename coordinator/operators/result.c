@@ -11,6 +11,7 @@
 #include "core/lease.h"
 #include "core/policy.h"
 #include "explain/concern.h"
+#include "explain/countdown.h"
 #include "explain/course.h"
 #include "explain/documents.h"
 #include "explain/held_move.h"
@@ -209,6 +210,16 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
     }
     answer->document = override_document(held);
     answer_say(answer, "%s until %s by %s.%s", words[held->kind], until, held->actor, effect);
+    for (uint32_t i = 0; held->until_ms != 0 && i < facts->state->override_count; i++) {
+        const struct override *other = &facts->state->overrides[i];
+        if (override_applies(facts->state, other, held->kind, held->service,
+                             held->region[0] == '\0' ? NULL : held->region) &&
+            (other->until_ms == 0 || other->until_ms > held->until_ms)) {
+            (void)TEXT_APPEND(answer->message, " An earlier %s holds for longer.",
+                              override_kind_text(held->kind));
+            break;
+        }
+    }
     say_still_down(facts, service, answer);
 }
 
@@ -294,8 +305,10 @@ static void say_approved(const struct facts *facts, uint32_t service, struct ans
     char why[CONCERN_TEXT_SIZE] = "";
     char command[CONCERN_TEXT_SIZE];
     if (!outage_judge(facts, service, &outage) || !outage_say_why(facts, &outage, why)) {
-        answer_say(answer, "approved: %s moves to %s once the outage is confirmed. %s", s->name, to,
-                   ADVICE(watch, s->name));
+        struct countdown countdown;
+        bool waits = countdown_of_service(facts, service, &countdown) && countdown.soonest_ms > 0;
+        answer_say(answer, "approved: %s moves to %s%s. %s", s->name, to,
+                   waits ? " once the outage is confirmed" : "", ADVICE(watch, s->name));
         return;
     }
     bool moves = outage_find_way_out(facts, &outage, command);

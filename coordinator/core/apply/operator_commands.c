@@ -360,14 +360,20 @@ enum core_error apply_reject(struct apply *a) {
         return error;
     }
     struct service *s = &a->state->services[service];
-    uint32_t turn_to = move_turn_destination(a->state, service);
-    if (s->execution.is_ruled && turn_to != NONE_INDEX && !move_turn_only_ends(s, turn_to)) {
-        s->execution.is_turn_rejected = true;
+    struct execution *move = &s->execution;
+    bool rejects_turn = move->is_ruled && s->ruling.epoch == move->epoch &&
+                        move_may_turn_to(a->state, service, s->ruling.to) &&
+                        !move_turn_only_ends(s, s->ruling.to);
+    if (rejects_turn) {
+        move->is_turn_rejected = true;
+        move->approved_to = 0;
+        memset(move->approved_by, 0, sizeof move->approved_by);
+    } else if (!s->suspect.open) {
+        return CORE_NOT_SUSPECTED;
+    }
+    if (!s->suspect.open || (rejects_turn && move_holds_failover(s, true))) {
         event_add_service(a, EVENT_REJECTED, service);
         return CORE_OK;
-    }
-    if (!s->suspect.open) {
-        return CORE_NOT_SUSPECTED;
     }
     uint64_t index = s->suspect.index;
     lapse(a, service, WORDS_REJECTED);

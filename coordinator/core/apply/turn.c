@@ -28,7 +28,7 @@ enum core_error apply_ruling(struct apply *a) {
         c->ruling.chosen >> state->spec.region_count != 0) {
         return CORE_NO_REGION;
     }
-    if (c->ruling.to != s->ruling.to ||
+    if (c->ruling.to != s->ruling.to || (c->ruling.is_lost && !s->ruling.is_lost) ||
         (s->ruling.reason == REASON_ERRORS && c->ruling.reason != REASON_ERRORS)) {
         s->execution.is_turn_rejected = false; /* the person has answered another question */
     }

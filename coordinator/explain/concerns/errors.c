@@ -36,6 +36,14 @@ static bool errors_may_move_service(const struct state *state, uint32_t service)
     return moves;
 }
 
+static bool has_errors_key(const struct spec_service *spec) {
+    bool has = false;
+    for (uint32_t c = 0; c < spec->check_count; c++) {
+        has = has || spec->checks[c].errors_percent != 0;
+    }
+    return has;
+}
+
 /* Called when many probes of the active region fail. Returns a standby that would serve users
  * better, or NONE_INDEX if there is none. Among several such standbys, it prefers the one that an
  * automatic failover would choose, and otherwise returns the first. */
@@ -97,6 +105,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
     document_say_errors(facts, service, s->active, concern->text);
     concern_advise(concern, ADVICE(explain, s->name));
     uint32_t to = find_better_standby(facts, service);
+    concern->outlook = to;
     if (to == NONE_INDEX) {
         say_why_no_standby_helps(facts, service, concern);
     } else {
@@ -115,10 +124,10 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
         }
     }
     concern_say(concern->page, "%s has errors, and %s: %s", s->name,
-                execution_is_moving(&s->execution)        ? "its move is under way"
-                : to == NONE_INDEX                        ? "no move would help"
-                : errors_may_move_service(state, service) ? "a failover may follow"
-                                                          : "moves only if you order it",
+                execution_is_moving(&s->execution)               ? "its move is under way"
+                : to == NONE_INDEX                               ? "no move would help"
+                : has_errors_key(&state->spec.services[service]) ? "a failover may follow"
+                                                                 : "moves only if you order it",
                 concern->text);
     concern_say(concern->sentence, "%s has errors: %.300s", s->name, concern->text);
     concern_offer(concern, "Next", concern->command);

@@ -3,6 +3,7 @@
  * destination is in trouble, and moves that Noctua gave up. rows.h describes how these functions
  * are called. */
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "base/advice.h"
 #include "rows.h"
@@ -126,8 +127,7 @@ static void say_why_step_waits(const struct facts *facts, const struct service *
     concern_say(concern->text, "epoch %" PRIu64 ": step %s waits", s->execution.epoch, step->name);
     if (step->phase == STEP_WAITING && pause != NULL) {
         concern_say(concern->text, ", paused by %s", pause->actor);
-        concern_advise(concern,
-                       pause->service[0] == '\0' ? ADVICE(resume_all) : ADVICE(resume, s->name));
+        (void)document_end_command(pause, concern->command);
     } else if (moved_by_latch(s, step) && answers.result == ANSWERS_ELSEWHERE) {
         concern_say(concern->text, "%s. The latch is written, but %s", trouble, answers.words);
         concern_advise(concern, ADVICE(ready, s->name));
@@ -204,11 +204,17 @@ static void say_moving(const struct facts *facts, uint32_t service, struct conce
         concern_say(words, ", and serves all users there in ");
         promise_say(&promise, words);
     }
-    if (course_judge(facts, service, &course) && course.wait > COURSE_LEASE) {
+    bool waits = course_judge(facts, service, &course) && course.wait > COURSE_LEASE;
+    if (waits) {
         concern_say(words, has_promise ? ". The move waits: " : ", and waits: ");
         course_say(&course, words);
     } else {
         operation_say_wait(facts, service, words);
+    }
+    if (waits && course.wait == COURSE_PAUSE) {
+        concern_advise(concern, course.command);
+        concern_end_sentence(concern, words, course.purpose);
+        return;
     }
     bool may_stop = operation_may_be_cut_short(s);
     concern_advise(concern, may_stop ? ADVICE(cancel, s->name) : ADVICE(watch, s->name));
@@ -238,10 +244,11 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
     }
     say_moving(facts, service, concern);
     concern_advise(concern, ADVICE(watch, s->name));
-    char began[CLOCK_TEXT_SIZE];
+    char began[CLOCK_TEXT_SIZE], result[NAME_SIZE];
+    (void)snprintf(result, sizeof result, " (%s)", execution_result_text(execution->result));
     concern_say(concern->page, "%s %s to %s%s: %s. It began at %s", s->name,
                 just_ended ? "has ended its move" : "is moving", to,
-                just_ended ? "" : ", and you are paged if that fails", concern->text,
+                just_ended ? result : ", and you are paged if that fails", concern->text,
                 document_clock(execution->start_wall_ms, began));
     return true;
 }

@@ -5,6 +5,8 @@
  * One outage can have several of these concerns at once, because an alarm stays open only while its
  * concern exists. People are shown only one of them, and the others are marked `hidden`. rows.h
  * describes how these functions are called. */
+#include <string.h>
+
 #include "base/advice.h"
 #include "rows.h"
 #include "core/errors.h"
@@ -34,6 +36,9 @@
 #define URL_KNOWN_MS 4000
 /* The page about a countdown waits for at most `confirm` divided by this number. */
 #define COUNTDOWN_PAGE_DIVISOR 4
+
+/* The values of concern->outlook. A countdown adds its destination and its kind to the last. */
+enum { OUTLOOK_STAYS, OUTLOOK_ANY_MOMENT, OUTLOOK_AFTER_HOLD, OUTLOOK_COUNTDOWN };
 
 static const char *outage_service_name(const struct facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
@@ -88,29 +93,31 @@ static bool say_lost_majority(const struct facts *facts, const struct outage *ou
         return false;
     }
     concern_say(concern->text, ", and %s", line);
-    concern_say(details, ". %s", line);
+    bool asks = line[strlen(line) - 1] == '?'; /* the command declares members dead */
+    concern_say(details, ". %s%s", line, asks ? " Use this command only if you know so" : "");
     concern_say(concern->sentence, ". %s does not move by itself: its replica set has no majority",
                 name);
     concern_offer(concern, "The choices", ADVICE(explain, name));
     return true;
 }
 
-/* If the service will move without a person once its obstacle is gone, appends when that may be,
- * and returns true. */
-static bool say_later_move(const struct facts *facts, uint32_t service,
-                           char details[CONCERN_TEXT_SIZE]) {
+/* Returns whether the service will move without a person once its obstacle is gone, as an OUTLOOK_
+ * value. Appends the time to `details`, if there is one. */
+static uint32_t say_later_move(const struct facts *facts, const struct outage *outage,
+                               char details[CONCERN_TEXT_SIZE]) {
     struct held_move held;
     char at[CLOCK_TEXT_SIZE];
-    if (!held_move_find(facts, service, &held) || held.is_open || held.end_ms == UINT64_MAX) {
-        return false;
+    if (!held_move_find(facts, outage->service, &held) || held.is_open ||
+        held.end_ms == UINT64_MAX ||
+        (!outage->of_errors && outage->votes.down < outage->votes.need)) {
+        return OUTLOOK_STAYS;
     }
-    if (held.hold_count > 0) {
-        concern_say(details, ". After %s, it ", document_clock_or_date(facts, held.end_ms, at));
-        held_move_say(facts->state, &held, details);
-    } else if (facts->state->services[service].suspect.open) {
-        concern_say(details, ". When that changes, it can move at any moment");
+    if (held.hold_count == 0) {
+        return OUTLOOK_ANY_MOMENT;
     }
-    return details[0] != '\0';
+    concern_say(details, ". After %s, it ", document_clock_or_date(facts, held.end_ms, at));
+    held_move_say(facts->state, &held, details);
+    return OUTLOOK_AFTER_HOLD;
 }
 
 /* Adds to the concern why the service doesn't move by itself, and which command would move it.
@@ -134,10 +141,11 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
     if (outage_say_doubt(facts, outage->service, doubt)) {
         concern_say(why, "; %s", doubt);
     }
-    bool moves_later = say_later_move(facts, outage->service, details);
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
+    static const char *const until[] = {"", " now, but can at any moment", " yet"};
+    concern->outlook = say_later_move(facts, outage, details);
     concern_say(concern->sentence, ". %s does not move by itself%s: ", name,
-                moves_later ? " yet" : "");
+                until[concern->outlook]);
     concern_end_sentence(concern, why,
                          moves              ? "To move it"
                          : outage->is_alone ? "The silent nodes"
@@ -158,8 +166,12 @@ static void say_what_comes_next(const struct facts *facts, const struct outage *
     if (countdown->event == COUNTDOWN_ASKS) {
         concern_say(concern->sentence, ". %s %s.", name, next);
     } else if (countdown->event == COUNTDOWN_MOVES) {
-        concern_say(concern->sentence, ". %s %s, and serves all users in ", name, next);
-        promise_say(&promise, concern->sentence);
+        concern_say(concern->sentence, ". %s %s", name, next);
+        if (outage->of_errors ||
+            !outage_url_works(&facts->state->services[outage->service].outage)) {
+            concern_say(concern->sentence, ", and serves all users in ");
+            promise_say(&promise, concern->sentence);
+        }
         concern_offer(concern, "To stop it", ADVICE(veto, name));
         concern->announces = true;
     } else {
@@ -185,20 +197,20 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
         if (outage->stage == OUTAGE_BLOCKED && concern->page_after_ms == 0) {
             concern->page_after_ms = 2 * DECISION_MS;
         }
+        concern->outlook = OUTLOOK_COUNTDOWN + 2 * countdown.to + concern->announces;
+        concern->moves_wall_ms = facts->wall_ms + countdown.soonest_ms;
         /* A page may be read minutes after it was sent. */
         if (countdown.event == COUNTDOWN_MOVES && countdown.soonest_ms > 0) {
-            concern_say(details, ". A veto must come before %s",
-                        document_clock(facts->wall_ms + countdown.soonest_ms, at));
+            concern_say(details, ". It can be stopped until %s",
+                        document_clock(concern->moves_wall_ms, at));
         }
     } else {
         say_why_service_stays(facts, outage, concern, details);
     }
     concern_begin_page(concern);
-    concern_say(concern->page, "%s", details);
     outage_say_evidence(facts, outage, evidence);
-    if (evidence[0] != '\0') {
-        concern_say(concern->page, ". Probes fail%s", evidence);
-    }
+    concern_say(concern->page, "%s%s%s", evidence[0] == '\0' ? "" : ". Probes fail", evidence,
+                details);
 }
 
 /* Returns true if the service has an outage whose stage is `stage`, and fills in the concern.
@@ -336,6 +348,7 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     /* Only a pause stops an open move, so that move can't share its region's page. */
     concern->region = move.is_open ? NONE_INDEX : move.from;
     concern->announces = true;
+    concern->moves_wall_ms = move.end_ms;
     concern_say(concern->text, "the %s ends at %s. Then the service ",
                 move.last == NULL ? "cooldown" : override_kind_text(move.last->kind),
                 document_clock_or_date(facts, move.end_ms, at));

@@ -13,6 +13,7 @@
 #include "core/pending.h"
 #include "explain/concern.h"
 #include "explain/course.h"
+#include "explain/held_move.h"
 #include "explain/past.h"
 #include "explain/target_advice.h"
 #include "explain/waiting_steps.h"
@@ -32,16 +33,17 @@
 /* --- a move that waits --- */
 
 /* Returns a few words on what ends the wait, for the start of a page. */
-static const char *name_outlook(const struct state *state, uint32_t service,
+static const char *name_outlook(const struct facts *facts, uint32_t service,
                                 const struct course *course) {
-    const struct service *s = &state->services[service];
-    const struct run *run = state_find_before_switch(state, service);
-    bool is_given_up = s->ruling.epoch == s->execution.epoch && s->ruling.to != s->execution.to;
-    if (course->wait >= COURSE_GATE || course->wait == COURSE_PAUSE ||
-        (run != NULL && run_waits_for_person(run))) {
+    const struct service *s = &facts->state->services[service];
+    const struct run *run = state_find_before_switch(facts->state, service);
+    struct held_move held;
+    bool needs_nobody = held_move_find(facts, service, &held) && held.end_ms != UINT64_MAX;
+    if (!needs_nobody || (run != NULL && run_waits_for_person(run))) {
         return "needs a person";
     }
-    return is_given_up || course->turn_to != NONE_INDEX ? "may be given up" : "goes on when it can";
+    bool differs = s->ruling.epoch == s->execution.epoch && s->ruling.to != s->execution.to;
+    return differs || course->turn_to != NONE_INDEX ? "may be given up" : "goes on when it can";
 }
 
 static void describe_wait(const struct facts *facts, uint32_t service, const struct course *course,
@@ -52,11 +54,14 @@ static void describe_wait(const struct facts *facts, uint32_t service, const str
     const char *back = execution->turn == TURN_UNDO ? "back " : "";
     char words[CONCERN_TEXT_SIZE] = "";
     course_say(course, words);
-    concern->region = execution->kind == EXECUTION_FAILOVER ? execution->from : NONE_INDEX;
+    concern->region = execution->kind != EXECUTION_FAILOVER ? NONE_INDEX
+                      : course->wait == COURSE_APPROVAL     ? course->turn_from
+                                                            : execution->from;
+    concern->news = s->ruling.is_lost; /* the users' region has died meanwhile */
     concern_advise(concern, course->command);
     concern_say(concern->text, "the move %sto %s waits: %s", back, to, words);
     concern_say(concern->page, "%s: the move %sto %s waits, and %s: %s", s->name, back, to,
-                name_outlook(facts->state, service, course), words);
+                name_outlook(facts, service, course), words);
     concern_say(concern->sentence, "The move of %s %sto %s waits: ", s->name, back, to);
     concern_end_sentence(concern, words, course->purpose);
 }

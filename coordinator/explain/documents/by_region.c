@@ -40,17 +40,15 @@ static uint32_t service_of(const struct facts *facts, const json_t *concern) {
 /* --- the failovers that wait for approval --- */
 
 /* Returns whether a person's approval is all that a move of the service still needs. If so, stores
- * the regions that the move leads from and to. A redirection leads from the users' region. An undo
- * leads back to that region, so it leads from the destination of the open move. */
+ * the regions that the move leads from and to. */
 static bool waits_for_approval(const struct facts *facts, uint32_t service, uint32_t *ret_from,
                                uint32_t *ret_to) {
     struct outage outage;
     struct countdown countdown;
     struct course course;
     if (course_judge(facts, service, &course) && course.wait == COURSE_APPROVAL) {
-        const struct service *s = &facts->state->services[service];
         *ret_to = course.turn_to;
-        *ret_from = course.turn_to == move_users_region(s) ? s->execution.to : move_users_region(s);
+        *ret_from = course.turn_from;
         return !facts_is_cut_off(facts);
     }
     if (!facts->state->services[service].suspect.open || !outage_judge(facts, service, &outage) ||
@@ -133,7 +131,8 @@ static void append_without_numbers(char *to, size_t size, const char *text) {
  * about different services. Normally the key is made from the concern's text, without its numbers.
  * But the text about an outage names a check, which differs between services. So the key for an
  * outage is made from fields of `row`, the service's row of `status`. */
-static void write_likeness(const json_t *concern, const json_t *row, char *key, size_t size) {
+static void write_likeness(const json_t *concern, const json_t *row, bool url_works, char *key,
+                           size_t size) {
     const json_t *next = json_object_get(row, "next");
     const char *region = json_member_text(concern, "region");
     (void)snprintf(key, size, "%s|%s|%s|", json_member_text(concern, "word"),
@@ -145,9 +144,10 @@ static void write_likeness(const json_t *concern, const json_t *row, char *key, 
     if (text_equal(json_member_text(next, "obstacle"), "no_quorum")) {
         return; /* without a quorum, the differences between services don't matter */
     }
-    (void)text_append(key, size, "%s|%s|%s|%s|%s|%s|%s", json_member_text(row, "mode"),
-                      json_member_text(row, "state"), json_member_text(row, "target"),
-                      json_member_text(next, "action"), json_member_text(next, "obstacle"),
+    (void)text_append(key, size, "%d|%s|%s|%s|%s|%s|%s|%s", url_works,
+                      json_member_text(row, "mode"), json_member_text(row, "state"),
+                      json_member_text(row, "target"), json_member_text(next, "action"),
+                      json_member_text(next, "obstacle"),
                       json_member_text(json_object_get(row, "course"), "waits_for"),
                       json_member_text(json_object_get(row, "move"), "step"));
 }
@@ -182,7 +182,8 @@ static json_t *find_example(const struct facts *facts, const json_t *status, siz
     if (service == NONE_INDEX) {
         return NULL;
     }
-    write_likeness(concern, row_of(status, service), key, sizeof key);
+    write_likeness(concern, row_of(status, service),
+                   outage_url_works(&facts->state->services[service].outage), key, sizeof key);
     if (json_object_get(examples, key) == NULL) {
         document_set(examples, key, document_number(position));
     }

@@ -25,6 +25,7 @@
 #include "explain/outage.h"
 #include "explain/past.h"
 #include "explain/preview.h"
+#include "explain/replica_set.h"
 #include "explain/set_choices.h"
 #include "explain/words.h"
 
@@ -44,9 +45,9 @@ struct story {
     /* True if the active region is down or looks down, as outage_judge decides. */
     bool is_down;
     /* True if Noctua would choose no standby for a failover, and at least one standby is refused
-     * because its replication lag is too high. The member `automatic` then previews the failover to
-     * that standby. */
-    bool lags;
+     * because of its replication lag or a maintenance. The member `automatic` then previews the
+     * failover to that standby. */
+    bool is_held;
     /* The newest event that ended a suspicion or a move of the service, or NULL. */
     const struct event *last;
     /* True if the output explains the service's open or last execution, rather than a move that
@@ -102,7 +103,7 @@ static void init_story(struct story *story, const struct facts *facts, uint32_t 
                        const struct move_preview *asked) {
     const struct service *s = &facts->state->services[service];
     *story = (struct story){.facts = facts, .service = service, .asked = asked};
-    story->lags = preview_automatic_or_lagging(facts, service, &story->automatic);
+    story->is_held = preview_automatic_or_held(facts, service, &story->automatic);
     story->move = asked != NULL ? asked : &story->automatic;
     story->last = find_last_ending(facts->state, s->name);
     bool ended_last = story->last != NULL && story->last->kind != EVENT_UNSUSPECT;
@@ -277,26 +278,12 @@ static void offer_turn(const struct story *story, const struct course *course, j
  * or if both the active region and `to` look down. */
 static bool offer_failover(const struct story *story, uint32_t to, const char *words,
                            json_t *choices) {
-    struct move_preview move;
-    char skips[512];
-    uint32_t skip = 0;
     if (story->is_down && outage_looks_down(story->facts, story->service, to)) {
         return false; /* don't move from one dead region to another */
     }
-    enum core_error error =
-        preview_move(story->facts, story->service, EXECUTION_FAILOVER, to, 0, &move);
-    if (error == CORE_OK && move.failing != 0) {
-        skip = move.failing;
-        error = preview_move(story->facts, story->service, EXECUTION_FAILOVER, to, skip, &move);
-    }
-    if (error != CORE_OK || move.failing != 0) {
-        return false;
-    }
-    document_offer(choices, words,
-                   ADVICE(failover, story->facts->state->services[story->service].name,
-                          document_region_name(story->facts->state, to), "",
-                          document_gate_list(skip, skips, sizeof skips)));
-    return true;
+    struct move_preview wanted = {.service = story->service, .to = to};
+    facts_view_set(story->facts, story->service, &wanted.mongo);
+    return document_offer_skipping(story->facts, &wanted, EXECUTION_FAILOVER, words, choices);
 }
 
 static void choices_of_open(const struct story *story, json_t *choices) {
@@ -304,11 +291,19 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     const struct execution *execution = &state->services[story->service].execution;
     const char *name = state->services[story->service].name;
     struct course course;
-    if (course_judge(story->facts, story->service, &course) && course.wait >= COURSE_GATE) {
+    bool is_move = course_judge(story->facts, story->service, &course);
+    bool is_down = is_move && course.reason == REASON_DOWN; /* no released step would help */
+    if (is_move && course.wait >= COURSE_GATE) {
         offer_turn(story, &course, choices);
     }
-    document_offer(choices, "wait", ADVICE(watch, name));
-    const struct run *run = state_find_before_switch(state, story->service);
+    /* Under a pause, neither waiting nor giving up a step or the runbook lets the move go on. */
+    const struct override *pause = state_override(state, OVERRIDE_PAUSE, name, NULL);
+    bool is_paused = is_move && course.wait == COURSE_PAUSE;
+    document_offer_end(choices, "let the move go on", pause);
+    if (!is_paused) {
+        document_offer(choices, "wait", ADVICE(watch, name));
+    }
+    const struct run *run = is_paused ? NULL : state_find_before_switch(state, story->service);
     if (run != NULL && execution->is_ruled && execution->kind == EXECUTION_SWITCHOVER &&
         outage_looks_down(story->facts, story->service, execution->from)) {
         (void)offer_failover(story, execution->to,
@@ -326,7 +321,8 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool may_be_released = step_transition_find(step, ON_RELEASE) != NULL;
-        if (may_be_released && step->attempts > 0 && execution->begun_index != 0) {
+        if (may_be_released && step->attempts > 0 && execution->begun_index != 0 && !is_down &&
+            !is_paused) {
             document_offer(
                 choices,
                 step->kind == STEP_BEFORE_SWITCH
@@ -343,11 +339,9 @@ static void choices_of_open(const struct story *story, json_t *choices) {
                        ? ""
                        : "stop, which may leave the service between two regions",
                    ADVICE(cancel, name));
-    const struct override *pause = state_override(state, OVERRIDE_PAUSE, name, NULL);
     if (pause == NULL) {
         document_offer(choices, "", ADVICE(pause, name));
     }
-    document_offer_end(choices, "", pause);
 }
 
 /* Adds a failover command to `choices`. Its destination is the region that the person asked about,
@@ -423,7 +417,13 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     const struct override *pause = state_override(state, OVERRIDE_PAUSE, s->name, NULL);
     enum service_mode mode = state->spec.services[story->service].mode;
     uint32_t to = story->automatic.to;
-    if (is_worth_waiting(story)) {
+    const struct override *maintenance = NULL;
+    if (story->is_held && mode != MODE_OBSERVE) {
+        maintenance =
+            state_override(state, OVERRIDE_MAINTENANCE, s->name, document_region_name(state, to));
+        document_offer_end(choices, "if the standby may take the service", maintenance);
+    }
+    if (maintenance == NULL && is_worth_waiting(story)) {
         document_append(choices, document_text("wait"));
         if (veto == NULL) {
             document_offer(choices, "", ADVICE(veto, s->name));
@@ -434,13 +434,26 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     }
     document_offer_end(choices, "let it move", veto);
     document_offer_end(choices, "let it move", pause);
-    if (mode == MODE_ADVISE && to != NONE_INDEX && !story->lags && !s->suspect.approved) {
+    if (mode == MODE_ADVISE && to != NONE_INDEX && !story->is_held && !s->suspect.approved) {
         uint32_t own = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
         document_offer(choices, (story->automatic.failing & ~own) == 0 ? "" : "once the gates pass",
                        ADVICE(approve, s->name, document_region_name(state, to)));
         if (!s->suspect.rejected) {
             document_offer(choices, "", ADVICE(reject, s->name));
         }
+    }
+}
+
+/* The active region has errors, and no failover is on its way. */
+static void offer_help_with_errors(const struct story *story, const struct concern *errors,
+                                   json_t *choices) {
+    const char *name = story->facts->state->services[story->service].name;
+    if (text_equal(errors->command, ADVICE(explain, name))) {
+        document_append(choices,
+                        document_text("look for the cause in the service, such as its last "
+                                      "release or a dependency"));
+    } else {
+        document_offer(choices, "", errors->command);
     }
 }
 
@@ -495,6 +508,11 @@ static json_t *choices_of(const struct story *story) {
     bool has_set_choices =
         (wants_move || story->asked == NULL) && execution_kind_moves(story->move->kind) &&
         document_append_set_choices(story->facts, story->move, !wants_move, choices);
+    struct concern errors = {0};
+    if (!wants_move && story->asked == NULL &&
+        concern_errors(story->facts, story->service, &errors)) {
+        offer_help_with_errors(story, &errors, choices);
+    }
     if (!wants_move || has_set_choices) {
         return choices;
     }

@@ -41,10 +41,8 @@ static void offer_ends(const struct facts *facts, const struct move_preview *ask
     }
 }
 
-/* Offers the refused command as an operation of this kind, with --skip for the gates that fail.
- * Returns false if that would be refused too. */
-static bool offer_skips(const struct facts *facts, const struct move_preview *asked,
-                        enum execution_kind kind, const char *words, json_t *choices) {
+bool document_offer_skipping(const struct facts *facts, const struct move_preview *asked,
+                             enum execution_kind kind, const char *words, json_t *choices) {
     const char *name = facts->state->services[asked->service].name;
     const char *to = document_region_name(facts->state, asked->to);
     struct move_preview move = {.failing = 0};
@@ -65,6 +63,8 @@ static bool offer_skips(const struct facts *facts, const struct move_preview *as
         document_offer(choices, words, ADVICE(failover, name, to, "", skips));
     } else if (kind == EXECUTION_SWITCHOVER) {
         document_offer(choices, words, ADVICE(switchover_skipping, name, to, skips));
+    } else if (kind == EXECUTION_REPAIR) {
+        document_offer(choices, words, ADVICE(repair_held, name, skips));
     } else {
         document_append(choices, document_format("repeat the command with --reason, and with "
                                                  "--skip for: %s",
@@ -80,15 +80,17 @@ void document_append_choices_of_refusal(const struct facts *facts, const struct 
     bool moves = execution_kind_moves(asked->kind);
     const struct gate_reading *ready = &asked->gates[GATE_TARGET_READY];
     uint64_t unready = ready->result == GATE_FAIL ? ready->value : 0;
+    offer_ends(facts, asked, choices);
     if ((asked->failing & GATE_BIT(GATE_IN_PROGRESS)) != 0 && execution_is_open(&s->execution)) {
         document_offer(choices, "repeat the command when the open operation has ended",
                        ADVICE(watch, s->name));
         if (s->execution.phase != EXECUTION_CANCELLING && operation_may_be_cut_short(s)) {
             document_offer(choices, "or end that operation", ADVICE(cancel, s->name));
+        } else {
+            document_offer(choices, "if that operation is stuck", ADVICE(explain, s->name));
         }
         return;
     }
-    offer_ends(facts, asked, choices);
     if (moves && document_append_set_choices(facts, asked, false, choices)) {
         return;
     }
@@ -102,10 +104,10 @@ void document_append_choices_of_refusal(const struct facts *facts, const struct 
         document_offer(choices, "users couldn't follow the move; to see why DNS can't be changed",
                        ADVICE(ready, s->name));
     } else if (unready == GATE_TARGET_NEEDS_FAILOVER) {
-        (void)offer_skips(facts, asked, EXECUTION_FAILOVER, "a switchover needs the old region",
-                          choices);
+        (void)document_offer_skipping(facts, asked, EXECUTION_FAILOVER,
+                                      "a switchover needs the old region", choices);
     } else {
-        (void)offer_skips(facts, asked, asked->kind, "", choices);
+        (void)document_offer_skipping(facts, asked, asked->kind, "", choices);
     }
     if (json_array_size(choices) == 0) {
         document_append(choices, document_text("fix what fails above; --skip can't override it"));

@@ -91,6 +91,10 @@ json_t *document_outlook(const struct facts *facts);
 
 /* Offers the command that ends the veto, pause or maintenance. Does nothing if `held` is NULL. */
 void document_offer_end(json_t *choices, const char *words, const struct override *held);
+/* Offers an operation of this kind, for the service and region of `asked`, with --skip for the
+ * gates that fail. Returns false, and offers nothing, if that would be refused too. */
+bool document_offer_skipping(const struct facts *facts, const struct move_preview *asked,
+                             enum execution_kind kind, const char *words, json_t *choices);
 /* Appends what a person can do about the operation `asked`, which a gate has refused. */
 void document_append_choices_of_refusal(const struct facts *facts, const struct move_preview *asked,
                                         json_t *choices);

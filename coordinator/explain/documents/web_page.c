@@ -311,7 +311,7 @@ static json_t *explanation_of(const struct facts *facts, uint32_t service) {
         return explanation;
     }
     struct move_preview next;
-    (void)preview_automatic_or_lagging(facts, service, &next);
+    (void)preview_automatic_or_held(facts, service, &next);
     document_set(explanation, "to", document_region(facts->state, next.to));
     document_set(explanation, "gates", document_gates(next.gates));
     document_set(explanation, "loss", document_loss(facts, &next));

@@ -76,7 +76,12 @@ void countdown_say(const struct state *state, const struct countdown *countdown,
         concern_say(text, "moves to %s when you approve", to);
         return;
     }
-    concern_say(text, "%s to %s ",
-                countdown->event == COUNTDOWN_ASKS ? "asks for approval to move" : "moves", to);
+    if (countdown->event == COUNTDOWN_ASKS) {
+        concern_say(text, "asks, ");
+        countdown_say_when(countdown, text);
+        concern_say(text, ", for approval to move to %s", to);
+        return;
+    }
+    concern_say(text, "moves to %s ", to);
     countdown_say_when(countdown, text);
 }

@@ -167,7 +167,14 @@ static enum course_wait wait_of(enum reason reason) {
 }
 
 static void say_reason(const struct course_context *context) {
-    if (context->reason == REASON_ERRORS) {
+    bool is_new =
+        standing_of(context->state, context->service, context->execution->to) != STANDING_SICK &&
+        context->course->only_prepares;
+    if (context->reason == REASON_ERRORS && is_new) {
+        concern_say(context->course->why,
+                    "%s has only just started, and some of its first probes have failed",
+                    context->to);
+    } else if (context->reason == REASON_ERRORS) {
         document_say_errors(context->facts, context->service, context->execution->to,
                             context->course->why);
     } else {
@@ -334,7 +341,8 @@ static void say_coming_turn(const struct course_context *context) {
     } else {
         concern_say(next, " at %s", document_clock_or_date(context->facts, ruling->turn_ms, at));
     }
-    if (context->state->spec.services[context->service].mode == MODE_ADVISE &&
+    if ((context->state->spec.services[context->service].mode == MODE_ADVISE ||
+         context->execution->is_turn_rejected) &&
         !move_turn_only_ends(context->s, ruling->to)) {
         concern_say(next, ", if you approve then");
     }
@@ -467,7 +475,7 @@ static void describe_capacity_wait(const struct course_context *context) {
     if (context->execution->kind == EXECUTION_SWITCHOVER) {
         concern_say(course->next, ". If ready_within is over first, the move stops");
     } else if (due_ms != 0) {
-        concern_say(course->next, ". ready_within is over at %s",
+        concern_say(course->next, ". The wait (ready_within) ends at %s",
                     document_clock_or_date(context->facts, due_ms, at));
     } else if (!context->execution->is_ruled) {
         concern_say(course->next, ", or when ready_within is over");
@@ -579,6 +587,7 @@ bool course_judge(const struct facts *facts, uint32_t service, struct course *re
         context.ruling = &s->ruling;
     }
     find_turn(&context);
+    ret->turn_from = ret->turn_to == move_users_region(s) ? s->execution.to : move_users_region(s);
     ret->reason = context.reason = find_reason(&context);
     describe_wait(&context);
     if (facts_is_cut_off(facts)) {

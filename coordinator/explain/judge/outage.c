@@ -13,8 +13,11 @@
 #include "core/early_raise.h"
 #include "core/errors.h"
 #include "core/move.h"
+#include "core/run_nodes.h"
+#include "core/standing.h"
 #include "explain/checks.h"
 #include "explain/concern.h"
+#include "explain/ending.h"
 #include "explain/group.h"
 #include "explain/preview.h"
 #include "explain/waiting_steps.h"
@@ -503,23 +506,38 @@ bool outage_find_switchover(const struct facts *facts, uint32_t service, uint32_
 
 bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CONCERN_TEXT_SIZE]) {
     const struct state *state = facts->state;
-    const char *name = state->services[service].name;
+    const struct service *s = &state->services[service];
+    if (outage_url_works(&s->outage) && !s->outage.of_errors && !node_is_alone(facts)) {
+        concern_say(text, "users are served, so a health check is probably wrong");
+        return true;
+    }
+    /* Neither a runbook nor a bad release silences a region's nodes. */
+    if (region_is_silent(state, s->active) || node_is_alone(facts)) {
+        return false;
+    }
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
-        if (run->phase == RUN_OPEN && !run_is_before_switch(run) &&
-            text_equal(run->service, name) &&
+        if (run->phase == RUN_OPEN && !run_is_before_switch(run) && !run_waits_for_person(run) &&
+            run_silent_node(state, run) == NULL && text_equal(run->service, s->name) &&
             text_equal(run->runbook, state->spec.services[service].before_switch)) {
             concern_say(text, "runbook %s is running, and may be the cause. Let it end first",
                         run->runbook);
             return true;
         }
     }
+    /* People leave a region with errors by a switchover. Before a death, a switchover was a drill.
+     */
+    bool counts_switchovers = errors_are_seen(state, service, s->active) &&
+                              standing_of(state, service, s->active) != STANDING_DEAD;
     uint32_t count = 0;
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[i];
-        count += execution_kind_moves(move->kind) && !move->would_have &&
-                 move->result == RESULT_DONE && text_equal(move->service, name) &&
-                 is_recent(facts, move->wall_ms + move->took_ms, RESTLESS_MS);
+        count += (move->kind == EXECUTION_FAILOVER ||
+                  (move->kind == EXECUTION_SWITCHOVER && counts_switchovers)) &&
+                 !move->would_have && move->result == RESULT_DONE &&
+                 text_equal(move->service, s->name) &&
+                 is_recent(facts, move->wall_ms + move->took_ms, RESTLESS_MS) &&
+                 ending_of_epoch(state, s->name, move->epoch - 1).kind != ENDING_UNDONE;
     }
     if (count > 1) {
         concern_say(text,

@@ -347,18 +347,18 @@ void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t 
     }
 }
 
-bool preview_automatic_or_lagging(const struct facts *facts, uint32_t service,
-                                  struct move_preview *ret) {
+bool preview_automatic_or_held(const struct facts *facts, uint32_t service,
+                               struct move_preview *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct policy_input own_input;
     enum gate why_not[REGION_MAX];
     uint32_t to = policy_choose_destination(facts->state, facts_policy_input(facts, &own_input),
                                             service, why_not);
-    /* Look for a region that is refused for its replication lag: first the home region, then the
-     * regions in the spec's `targets`. */
+    /* Look for a region that is refused for its lag or its maintenance: first the home region, then
+     * the regions in the spec's `targets`. */
     for (uint32_t i = 0; to == NONE_INDEX && i <= spec->target_count; i++) {
         uint32_t region = i == 0 ? spec->home : spec->targets[i - 1];
-        if (why_not[region] == GATE_REPLICATION_LAG) {
+        if (why_not[region] == GATE_REPLICATION_LAG || why_not[region] == GATE_TARGET_MAINTENANCE) {
             preview_automatic_to(facts, service, region, ret);
             return true;
         }

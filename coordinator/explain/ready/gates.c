@@ -16,7 +16,7 @@
 #include "explain/words.h"
 
 /* Returns a failing gate's value, followed by the time `end_ms` at which the gate will pass again:
- * "14s, until 03:37:20Z (in 29m46s)". */
+ * "14s, until 03:37:20 UTC (in 30 minutes)". */
 static json_t *value_with_end(const struct facts *facts, const char *value, uint64_t end_ms) {
     char at[CLOCK_TEXT_SIZE];
     if (end_ms >= TIME_MAX_MS) {

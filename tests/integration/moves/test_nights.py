@@ -416,7 +416,8 @@ def test_the_newest_page_moves_the_users_although_the_set_has_elected_by_itself(
         time.sleep(4)  # the other page would be due
         noctua.wait_until(lambda: newest_command(night)[0] in ("approve", "failover"), 10, "the newest page helps")
         assert "primary_elsewhere" not in {page["alarm"] for page in night.receiver.bodies("/hook")}
-        night.group.ctl("approve", "nocturnal")
+        command = newest_command(night)
+        night.group.ctl(*command, *(["--yes"] if command[0] == "failover" else []))
         night.users.wait_to_get(100, WEST)
 
 

@@ -97,7 +97,7 @@ def test_veto_is_too_late_once_it_has_begun(group, world, phase):
     late = group.ctl("veto", "nocturnal", "--reason", "stop it", check=False)
     assert late.returncode == 3, late
     assert f"too late: epoch {epoch} began" in late.stderr
-    assert "noctuactl cancel nocturnal" in late.stderr
+    assert "To follow it: noctuactl watch nocturnal" in late.stderr  # `cancel` would leave it half-moved
     undo()
     assert group.wait_for_end(epoch=epoch)["result"] == "done"
     assert world.dig() == [noctua.ADDRESSES[to]]

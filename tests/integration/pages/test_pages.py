@@ -35,7 +35,7 @@ def test_a_failover(group, world, receiver):
     """Suspected, moving, over; each told by whoever can, as one incident."""
     serve(group)
     world.region(HOME, "refuse")
-    assert f"nocturnal: {HOME} is down" in wait_for(receiver, "suspect")["summary"]
+    assert f"{HOME} is down. nocturnal moves to {OTHER}" in wait_for(receiver, "suspect")["summary"][:100]
     assert f"{HOME} -> {OTHER}, epoch 2, by auto" in wait_for(receiver, "moving")["summary"]
     group.wait_for_end()
     wait_for(receiver, "moving", "resolve")

@@ -321,7 +321,7 @@ TEST(test_plan) {
           "switch  nocturnal  east -> west  -\n"
           "dns     Z1         east -> west  switch settle\n"
           "Gates: 13 of 14 pass. Loss: none acked.\n"
-          "  cooldown FAIL: 2m (limit 30m); too soon\n");
+          "  cooldown FAIL: 2m (limit 30m); it passes when too soon\n");
 }
 
 TEST(test_plan_of_an_adoption_says_that_the_records_stay) {

@@ -129,7 +129,7 @@ TEST(test_a_paused_move_and_a_vetoed_undo_are_announced, SHOWN) {
 
 TEST(test_a_blocked_move_says_that_it_needs_no_new_countdown, SHOWN) {
     pass(both_down, 40);
-    expect_page(ALARM_BLOCKED, "When that changes, it can move at any moment");
+    expect_page(ALARM_BLOCKED, "does not move by itself now, but can at any moment");
 }
 
 TEST(test_an_answer_about_errors_does_not_cover_a_death, SHOWN) {
@@ -207,6 +207,28 @@ TEST(test_a_rejection_ends_with_the_trouble_that_it_was_about, SHOWN) {
     expect_page(ALARM_APPROVAL_WANTED, "us-west-2 is down");
 }
 
+TEST(test_a_rejected_redirection_does_not_cover_the_death_of_the_users_region, SHOWN) {
+    static const enum opinion_value sick_and_down[REGION_MAX] = {OPINION_DEGRADED, OPINION_DOWN,
+                                                                 OPINION_UP, OPINION_UP};
+    static const enum opinion_value two_down[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN, OPINION_UP,
+                                                            OPINION_UP};
+    open_with(WITH_COPIES | WITH_NORTH);
+    group.errors[EAST] = ERRORS_TOO_MANY;
+    for (uint32_t r = WEST; r < group.state->spec.region_count; r++) {
+        group.is_better[r] = true;
+    }
+    begin_failover(
+        (enum opinion_value[REGION_MAX]){OPINION_DEGRADED, OPINION_UP, OPINION_UP, OPINION_UP});
+    begin_step(STEP_CAPACITY);
+    uint64_t epoch = group_execution(&group)->epoch;
+    pass(sick_and_down, 5); /* the redirection is announced, but not due */
+    assert_int_equal(group_choice(&group, COMMAND_REJECT, ""), CORE_OK);
+    pass(sick_and_down, 60);
+    assert_int_equal(group_execution(&group)->epoch, epoch);
+    pass(two_down, 40);
+    assert_int_equal(group_execution(&group)->turn, TURN_REDIRECT);
+}
+
 TEST(test_the_end_of_a_veto_opens_no_second_countdown, SHOWN) {
     let_east_die(0);
     hold(OVERRIDE_VETO, "", 2 * MINUTE);
@@ -237,9 +259,9 @@ static void expect_start(enum alarm alarm, const char *wrong, const char *next) 
 TEST(test_a_page_begins_with_what_is_wrong_and_what_follows, SHOWN) {
     let_east_die(0);
     expect_start(ALARM_SUSPECT, "us-east-1 is down", "moves to us-west-2 in 30s");
-    assert_non_null(strstr(page_of(LEADER_PLACE, ALARM_SUSPECT), ". A veto must come before 22:1"));
+    assert_non_null(strstr(page_of(LEADER_PLACE, ALARM_SUSPECT), ". It can be stopped until 22:1"));
     pass(both_down, 40);
-    expect_start(ALARM_BLOCKED, "us-east-1 is down", "does not move by itself yet");
+    expect_start(ALARM_BLOCKED, "us-east-1 is down", "but can at any moment");
 
     open_with(0);
     give_east_errors(ERRORS_MANY);

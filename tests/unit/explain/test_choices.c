@@ -40,6 +40,8 @@ TEST(test_a_refusal_offers_the_command_that_was_refused, SHOWN) {
     expect_choices(unveto,
                    "noctuactl failover nocturnal --to us-west-2 --skip vetoed --reason \"...\"");
     refuse(EXECUTION_REPAIR, EAST);
+    expect_choices(unveto, "noctuactl repair nocturnal --skip vetoed --reason \"...\"");
+    refuse(EXECUTION_RELEASE, EAST);
     expect_choices(unveto, "repeat the command with --reason, and with --skip for: vetoed");
 }
 
@@ -70,7 +72,7 @@ TEST(test_cancel_is_advised_only_while_it_leaves_the_service_whole, SHOWN) {
     carry_on_until(STEP_SWITCH);
     assert_true(summary_has("To follow it: noctuactl watch"));
     refuse(EXECUTION_REPAIR, EAST);
-    expect_choices(watch, NULL);
+    expect_choices(watch, "if that operation is stuck: noctuactl explain nocturnal");
 }
 
 TEST(test_a_failure_that_follows_the_users_gets_no_third_move, SHOWN) {
@@ -85,6 +87,19 @@ TEST(test_a_failure_that_follows_the_users_gets_no_third_move, SHOWN) {
     pass(east_down, 40);
     assert_true(summary_has("it has moved 2 times within an hour, so the failure may follow"));
     assert_true(summary_has("The choices: noctuactl explain nocturnal"));
+}
+
+TEST(test_a_drill_withholds_no_advice_about_a_death, SHOWN) {
+    for (uint32_t i = 0; i < 2; i++) {
+        assert_int_equal(
+            group_move(&group, i == 0 ? "us-west-2" : "us-east-1", EXECUTION_SWITCHOVER, 0),
+            CORE_OK);
+        group_carry_out(&group);
+        pass(all_up, 5);
+    }
+    assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    pass(east_down, 40);
+    assert_true(summary_has("To move it: noctuactl failover nocturnal --to us-west-2"));
 }
 
 TEST(test_no_move_is_advised_while_a_person_reruns_before_switch, SHOWN) {
@@ -108,4 +123,48 @@ TEST(test_the_summary_after_a_failover_says_only_what_happened, SHOWN) {
     expect_text("concerns.0.word", "too few observers");
     expect_text("summary",
                 "nocturnal failed over 10s ago to us-west-2, and us-east-1 is still down.");
+}
+
+TEST(test_a_standby_in_maintenance_is_named_as_the_obstacle, SHOWN) {
+    assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-west-2", 0), CORE_OK);
+    pass(east_down, 40);
+    explain();
+    expect_text("failing.0", "target_maintenance");
+    assert_int_equal(json_array_size(at("failing")), 1);
+    expect_text("choices.0",
+                "if the standby may take the service: noctuactl unmaintenance us-west-2 nocturnal");
+}
+
+TEST(test_no_failover_is_advised_while_users_are_served, SHOWN) {
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    pass(east_down, 40);
+    assert_true(summary_has("To move it: noctuactl failover"));
+    group_service(&group)->outage.notes.url = OUTAGE_URL_KEEPS_WORKING;
+    assert_true(summary_has("a health check is probably wrong. The choices: noctuactl explain"));
+}
+
+TEST(test_explain_has_a_choice_for_errors, SHOWN) {
+    static const enum opinion_value east_sick[REGION_MAX] = {OPINION_DEGRADED, OPINION_UP};
+    group.errors[EAST] = ERRORS_MANY;
+    pass(east_sick, 5);
+    explain();
+    expect_choices("look for the cause in the service, such as its last release or a dependency",
+                   NULL);
+    group.is_better[WEST] = true;
+    pass(east_sick, 5);
+    explain();
+    expect_choices("noctuactl switchover nocturnal --to us-west-2", NULL);
+}
+
+TEST(test_a_paused_move_is_told_to_resume, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    begin_failover(east_down);
+    carry_on_until(STEP_BEFORE_SWITCH);
+    begin_step(STEP_BEFORE_SWITCH);
+    assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    assert_true(summary_has("To go on: noctuactl resume nocturnal"));
+    explain();
+    expect_choices("let the move go on: noctuactl resume nocturnal",
+                   "stop, which may leave the service between two regions: noctuactl cancel "
+                   "nocturnal --reason \"...\"");
 }

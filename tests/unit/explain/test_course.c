@@ -67,10 +67,11 @@ TEST(test_a_failover_that_waits_for_copies_pages, SHOWN) {
     assert_int_not_equal(course_progress(group.state, 0), 0);
     stalled_ms = COURSE_STALLED_MS;
     expect_alarms(HELP);
-    expect_course("copies",
-                  "The move waits: us-west-2 has too few copies ready. Users are in "
-                  "us-east-1, which is down; no region has the lease. The move goes on "
-                  "when us-west-2 is ready. ready_within is over at 22:16:54 UTC (in 3 minutes).");
+    expect_course(
+        "copies",
+        "The move waits: us-west-2 has too few copies ready. Users are in "
+        "us-east-1, which is down; no region has the lease. The move goes on "
+        "when us-west-2 is ready. The wait (ready_within) ends at 22:16:54 UTC (in 3 minutes).");
 }
 
 TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
@@ -94,10 +95,11 @@ TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
     begin_step(STEP_CAPACITY);
     assert_int_equal(course_progress(group.state, 0), 0);
     expect_alarms(0);
-    expect_course("copies",
-                  "The move waits: us-west-2 has too few copies ready. Users are in "
-                  "us-east-1, which has errors and has the lease. The cut-over begins "
-                  "when us-west-2 is ready. ready_within is over at 22:16:54 UTC (in 3 minutes).");
+    expect_course(
+        "copies",
+        "The move waits: us-west-2 has too few copies ready. Users are in "
+        "us-east-1, which has errors and has the lease. The cut-over begins "
+        "when us-west-2 is ready. The wait (ready_within) ends at 22:16:54 UTC (in 3 minutes).");
     pass(east_down, 5);
     assert_int_not_equal(course_progress(group.state, 0), 0);
 }
@@ -471,7 +473,7 @@ TEST(test_a_cold_standby_gets_the_users_of_a_dead_region, SHOWN) {
     pass(seen, 35);
     end_lease();
     expect_course_part(LEADER_PLACE, "doesn't pass its checks yet");
-    expect_course_part(LEADER_PLACE, "ready_within is over at 22:16:54 UTC");
+    expect_course_part(LEADER_PLACE, "The wait (ready_within) ends at 22:16:54 UTC");
     pass(seen, 150);
     assert_true(move_may_take_step(group.state, 0, STEP_DNS));
 }

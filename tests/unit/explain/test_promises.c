@@ -170,7 +170,7 @@ TEST(test_the_countdown, PROMISED) {
     set_mode(MODE_ADVISE);
     expect_promise("about 90s, plus the time for approval");
     expect_text("summary",
-                "us-east-1 is down. nocturnal asks for approval to move to us-west-2 in 18s.");
+                "us-east-1 is down. nocturnal asks, in 18s, for approval to move to us-west-2.");
     (void)group_run(&group, WITHOUT_EAST, east_down, 60, 1000, NULL);
     expect_promise("about 72s, plus the time for approval");
     expect_text("summary_parts.statement", "us-east-1 is down. nocturnal moves when you approve, "

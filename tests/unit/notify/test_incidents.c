@@ -328,7 +328,9 @@ TEST(five_services_have_five_incidents, set_up, tear_down) {
 
 TEST(a_regions_countdown_names_a_command_for_that_region, set_up, tear_down) {
     add_many(ALARM_MOVE_SOON, 1, 6);
-    scene.causes[3].announces = true;
+    scene.causes[1].announces = scene.causes[3].announces = true;
+    scene.causes[1].moves_wall_ms = 90000;
+    scene.causes[3].moves_wall_ms = 20000;
     pass(INCIDENTS_GATHER_MS + LOOK_MS);
     assert_non_null(strstr(last_text("summary"), "test: 6 services: s4. "));
     assert_non_null(strstr(last_text("summary"), "To stop the moves: noctuactl maintenance " EAST));
@@ -339,12 +341,54 @@ TEST(a_regions_page_is_repeated_when_an_outage_gets_worse, set_up, tear_down) {
     pass(60000);
     assert_got("+approval_wanted/region:" EAST " ");
     scene.causes[2].news = scene.causes[4].news = 7;
+    scene.causes[2].url_works = true;
     pass(60000);
     assert_got("+approval_wanted/region:" EAST " ");
-    assert_string_equal(last_text("summary"),
-                        "test: 6 services: s3. The alarm is about " EAST ", for s1, s2, s3, s4, "
-                        "s5, s6; noctuactl approve --from " EAST);
+    assert_string_equal(
+        last_text("summary"),
+        "test: 6 services: s5. Affected in " EAST ": s1, s2, s3, s4, "
+        "s5, s6. The public URL works for 1 of them; noctuactl approve --from " EAST);
     assert_int_equal(last_service_count(), 6);
+}
+
+TEST(a_regions_incident_outlasts_a_gap_although_its_alarm_has_a_delay, set_up, tear_down) {
+    add_many(ALARM_DOWN, 1, 6);
+    for (size_t i = 0; i < 6; i++) {
+        scene.causes[i].page_after_ms = 30000;
+    }
+    pass(60000);
+    assert_got("+down/region:" EAST " ");
+    scene.cause_count = 0;
+    pass(LOOK_MS);
+    scene.cause_count = 6;
+    pass(60000);
+    assert_got("+down/region:" EAST " ");
+    assert_int_equal(last_service_count(), 6);
+}
+
+TEST(a_page_is_sent_again_when_its_outlook_stays_changed, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
+    cause->outlook = 5;
+    pass(10000);
+    assert_got("+suspect/shop ");
+    cause->outlook = 0; /* as in an election */
+    pass(INCIDENTS_OUTLOOK_MS - LOOK_MS);
+    cause->outlook = 5;
+    pass(10000);
+    assert_got("");
+    *cause = (struct incident_cause){
+        .alarm = ALARM_SUSPECT, .service = "shop", .region = EAST, .outlook = 7, .line = "north"};
+    pass(60000);
+    assert_got("+suspect/shop ");
+    assert_string_equal(last_text("summary"), "test: north");
+}
+
+TEST(a_request_for_approval_is_not_paged_after_its_answer, set_up, tear_down) {
+    add_many(ALARM_APPROVAL_WANTED, 1, 6);
+    pass(LOOK_MS);
+    scene.cause_count = 0;
+    pass(60000);
+    assert_got("");
 }
 
 TEST(a_cause_that_vanishes_for_a_moment_keeps_its_incident, set_up, tear_down) {
@@ -371,7 +415,7 @@ TEST(six_services_one_after_the_other_have_one, set_up, tear_down) {
     }
     pass(INCIDENTS_GATHER_MS);
     assert_got("+suspect/region:" EAST " ");
-    assert_non_null(strstr(last_text("summary"), EAST ", for s1, s2, s3, s4, s5, s6; "));
+    assert_non_null(strstr(last_text("summary"), EAST ": s1, s2, s3, s4, s5, s6; "));
     assert_string_equal(last_text("region"), EAST);
     add_many(ALARM_SUSPECT, 7, 1);
     pass(INCIDENTS_GATHER_MS + LOOK_MS);

@@ -574,3 +574,15 @@ int main(void) {
     (void)alarm(120);
     return test_run_all(make_certificates, remove_certificates);
 }
+
+TEST(test_a_shorter_override_says_that_a_longer_one_holds, set_up, tear_down) {
+    static struct tester tester;
+    Noctua__OverrideRequest override;
+    Noctua__Request request;
+    open_as(&tester, OPERATOR);
+    make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__VETO, 0);
+    expect(ask(&tester, &request), 0, "");
+    make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__VETO, 60000);
+    assert_non_null(strstr(ask(&tester, &request)->message, "An earlier veto holds for longer."));
+    leave(&tester);
+}

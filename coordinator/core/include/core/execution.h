@@ -322,7 +322,8 @@ struct execution {
     /* True for a move that follows the leader's rule (core/rule.h). It also has `has_stages`. */
     bool is_ruled;
     /* A person has rejected the undo or redirection that the rule wants. That holds until the rule
-     * chooses another region, or the destination's errors turn into something else. */
+     * chooses another region, the users' region is lost, or the destination's errors turn into
+     * something else. */
     bool is_turn_rejected;
     /* True if DECIDE has confirmed a failure for this move, or for the move that it replaces. */
     bool has_evidence;

@@ -26,6 +26,9 @@
 /* An incident ends only when its cause has been gone for this long. A cause often vanishes for a
  * moment: in an election, when a node catches up, or between two confirm windows. */
 #define INCIDENTS_GONE_MS 3000
+/* An open page is sent again when its outlook has differed for this long, which outlasts an
+ * election. */
+#define INCIDENTS_OUTLOOK_MS 5000
 
 /* A concern that pages. */
 struct incident_cause {
@@ -37,6 +40,10 @@ struct incident_cause {
     bool told_once; /* if `region` is set, page only if nobody was paged for the outage yet */
     uint64_t news;  /* as in struct concern */
     bool announces; /* as in struct concern */
+    uint64_t moves_wall_ms; /* likewise */
+    uint32_t outlook;       /* likewise */
+    bool is_hidden;         /* another alarm's page tells of changes of the outlook */
+    bool url_works;         /* the service's `public_url` works, although its checks fail */
     const char *line;
     size_t statement_length; /* of the part of `line` before its command */
 };

@@ -45,6 +45,9 @@ struct course {
     /* If Noctua now wants to undo or redirect the move, this is the region to which the service
      * would go instead. Otherwise it is NONE_INDEX. */
     uint32_t turn_to;
+    /* The region that `approve --from` names for that change. A redirection leads from the users'
+     * region. An undo leads back to that region, so it leads from the move's destination. */
+    uint32_t turn_from;
     /* The gate that blocks the undo or redirection to `turn_to`; GATE_COUNT if no gate does. */
     enum gate turn_gate;
     /* A text that says why the move waits, for example "us-west-2 is down". Like the next two

@@ -80,9 +80,9 @@ void preview_automatic(const struct facts *facts, uint32_t service, struct move_
 
 /* Previews the automatic failover that the policy would choose now, like preview_automatic. The
  * difference shows when the policy finds no destination, and has rejected a standby because of its
- * replication lag. This function then previews the failover to that standby, and returns true. A
- * person wants to see the lag, and may decide to move there anyway. */
-bool preview_automatic_or_lagging(const struct facts *facts, uint32_t service,
-                                  struct move_preview *ret);
+ * replication lag or a maintenance. This function then previews the failover to that standby, and
+ * returns true. A person wants to see that gate, and may decide to move there anyway. */
+bool preview_automatic_or_held(const struct facts *facts, uint32_t service,
+                               struct move_preview *ret);
 
 #endif

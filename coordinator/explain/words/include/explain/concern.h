@@ -53,6 +53,10 @@ struct concern {
     /* True if the concern announces an automatic move. Its page then ends as `sentence` does, with
      * the command that stops the move. */
     bool announces;
+    uint64_t moves_wall_ms; /* the earliest time of the announced move */
+    /* A number that stands for what the page says will happen next, such as "moves to us-west-2".
+     * An open page is sent again if this number changes, and stays changed for some seconds. */
+    uint32_t outlook;
     /* True if the summary of `status` leaves the sentence out when it tells of a failover. */
     bool is_expected_after_failover;
 

@@ -7,7 +7,6 @@
 #include <stdarg.h>
 
 #include "base/advice.h"
-#include "base/advice.h"
 #include "base/buffer.h"
 #include "base/clock.h"
 #include "explain/facts.h"
