@@ -167,6 +167,25 @@ const char *executor_trouble(const struct executor *executor, const char *servic
     return "";
 }
 
+bool executor_has_read_change(const struct executor *executor, uint32_t service) {
+    const struct state *state = executor_state(executor);
+    for (uint32_t i = 0; i < executor->task_count; i++) {
+        const struct task *task = &executor->tasks[i];
+        char eid[EID_SIZE], fence[FENCE_SIZE];
+        uint32_t s;
+        if (!task->fence_present || !task_locate(task, &s) || s != service) {
+            continue;
+        }
+        const struct step *step = task_step(task, s);
+        step_eid(state, s, task->step, eid);
+        fence_format(fence, state->cluster, eid);
+        if (step->kind == STEP_DNS && !step_is_latch(step) && text_equal(task->fence_read, fence)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void executor_close(struct executor *executor, void (*on_closed)(void *context), void *context) {
     executor->closing = true;
     executor->leads = false;

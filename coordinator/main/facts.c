@@ -174,6 +174,9 @@ void node_add_readings(const struct noctuad *node, struct policy_input *input) {
         }
         reach_watch_read_dns(node->reach_watch, s, readings);
         readings->left_regions = dns_find_facts(&facts, s).answers.left_regions;
+        if (executor_has_read_change(node->executor, s)) {
+            readings->left_regions |= ~(UINT32_C(1) << state->services[s].execution.to);
+        }
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             if (spec_may_serve(&state->spec, s, r)) {
                 readings->refused_regions |= (uint32_t)!dns_can_follow(&facts, s, r) << r;

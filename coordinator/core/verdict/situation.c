@@ -249,9 +249,9 @@ static void read_dns_steps(struct reading *r, struct situation *is) {
         }
     }
     /* A zone's API may have applied the move's DNS change, and died before it replied. If the name
-     * servers show that change, count the users as moved to the active region, which is the move's
-     * destination. One changed zone is enough: an undo would help the users of the other zones, but
-     * strand the users of the changed zone. */
+     * servers or a later reading of the zone show that change, count the users as moved to the
+     * active region, which is the move's destination. One changed zone is enough: an undo would
+     * help the users of the other zones, but strand the users of the changed zone. */
     uint32_t left_regions = r->input->readings[r->service].left_regions;
     if (is->move.may_arrive_ms != 0 && (left_regions >> is->users & 1) != 0) {
         is->users = r->s->active;

@@ -204,8 +204,9 @@ void report_clear(struct report *report);
 struct service_readings {
     bool zones_fail;       /* the leader can't reach a zone's API */
     bool zones_are_unread; /* a zone's API hasn't answered within the last seconds */
-    uint32_t left_regions; /* as in struct dns_answers */
-    bool latch_fails;      /* the leader can't write the latch */
+    /* As in struct dns_answers. The leader's own reading of a zone counts too. */
+    uint32_t left_regions;
+    bool latch_fails; /* the leader can't write the latch */
     /* Bitmasks of the regions to which DNS wouldn't send users for another reason, such as a
      * missing fence, of those in which all copies are ready, and of those whose platform failed
      * when it was last asked about them. */

@@ -51,6 +51,9 @@ void executor_poke(struct executor *executor);
  * "" if no reason is known. The reason outlasts the step for a while, so that the post-mortem can
  * name the error because of which a person released the step. */
 const char *executor_trouble(const struct executor *executor, const char *service, uint32_t step);
+/* Whether this leader has read, in a zone, the fence of one of the open move's steps `dns`. That
+ * change of the records has then taken effect, even if it got no reply. */
+bool executor_has_read_change(const struct executor *executor, uint32_t service);
 /* Starts no more work. When all requests have ended, frees the executor and calls on_closed. */
 void executor_close(struct executor *executor, void (*on_closed)(void *context), void *context);
 
