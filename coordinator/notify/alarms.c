@@ -105,8 +105,10 @@ static void note_concern(void *context, const struct concern *concern) {
         .announces = concern->announces,
         .moves_wall_ms = concern->moves_wall_ms,
         .outlook = concern->outlook,
+        .wakes = concern->needs_action && round->facts->leads,
         .is_hidden = concern->hidden,
-        .url_works = of_service && outage_url_works(&state->services[concern->service].outage),
+        .url_works = of_service && has_quorum(round->facts) &&
+                     outage_url_works(&state->services[concern->service].outage),
         .line = line,
         .statement_length = statement_length,
     };

@@ -13,6 +13,7 @@
 
 #define OUTAGE_GAP_MS 10000 /* an outage ends after this long without a cause */
 #define JUST_STARTED_MS 20000
+#define REPEATS_MAX 6 /* so a changed outlook is paged within about five minutes */
 /* The limits for the parts of a region's page; the field `services` has all names. */
 #define EXAMPLE_MAX_BYTES 300
 #define NAMES_END_BYTES 500
@@ -31,6 +32,7 @@ struct outage_memory {
     LIST_ENTRY(outage_memory) link;
     char service[NAME_SIZE];
     uint64_t since_ms, noted_ms; /* when a cause was noted for the first and for the last time */
+    uint64_t declined_ms;        /* when a cause last said that a person has vetoed or rejected */
     bool was_paged;              /* whether any alarm has paged for this outage */
 };
 
@@ -41,16 +43,18 @@ struct watch {
     enum watch_phase phase;
     char region[NAME_SIZE];
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
-    bool is_crowded, announces, url_works;
+    bool is_crowded, announces, url_works, wakes;
     bool told_once; /* as in the cause that was noted last */
     /* This alarm is the only page of an outage that a person has decided about. */
     bool is_only_page;
     bool has_news;       /* in this round, a cause has a higher `news` than was paged */
     uint64_t news;       /* the highest `news` of a cause that was paged */
+    uint32_t repeats;    /* of the page, up to REPEATS_MAX */
     uint32_t outlook;    /* that was paged */
     uint64_t outlook_ms; /* when the cause last had that outlook */
     uint64_t moves_wall_ms;
     uint64_t since_ms;   /* since when the cause has held */
+    uint64_t noted_ms;   /* when the cause last held */
     uint64_t due_ms;     /* when the alarm first became due; 0 if it has not */
     uint64_t grouped_ms; /* when its region's incident began */
     uint64_t few_ms;     /* since when that incident has had few services; 0 if it has many */
@@ -142,6 +146,7 @@ static struct outage_memory *note_outage(struct incidents *incidents,
         LIST_INSERT_HEAD(&incidents->outages, outage, link);
     }
     outage->noted_ms = now_ms;
+    outage->declined_ms = cause->told_once ? now_ms : outage->declined_ms;
     /* If a person has already decided about an outage that a new process sees for the first time,
      * the outage is older than the process. An earlier process has then paged it, unless that
      * process has left the page owed. */
@@ -162,12 +167,6 @@ static bool is_silenced(const struct incidents *incidents, const struct outage_m
                         const struct incident_cause *cause) {
     const struct watch *own = find_watch(incidents, cause->alarm, cause->service);
     return cause->told_once && outage->was_paged && (own == NULL || !own->is_only_page);
-}
-
-static struct incident_key key_of_region(enum alarm alarm, const char *region) {
-    struct incident_key key = {.alarm = alarm};
-    (void)snprintf(key.subject, sizeof key.subject, INCIDENT_REGION_PREFIX "%s", region);
-    return key;
 }
 
 static void keep_line(struct watch *watch, const struct incident_cause *cause) {
@@ -193,9 +192,13 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
     if (!stays || cause->is_hidden || cause->outlook == watch->outlook) {
         watch->outlook_ms = now_ms;
     }
+    /* An outlook that keeps changing is paged ever more seldom, unless a move is announced. */
+    uint64_t steady_ms = (uint64_t)INCIDENTS_OUTLOOK_MS << (cause->announces ? 0 : watch->repeats);
     if (!stays) {
         watch->outlook = cause->outlook;
-    } else if (cause->news > watch->news || now_ms - watch->outlook_ms >= INCIDENTS_OUTLOOK_MS) {
+    } else if (cause->news > watch->news || now_ms - watch->outlook_ms >= steady_ms) {
+        watch->wakes = cause->wakes && cause->outlook != watch->outlook;
+        watch->repeats += watch->repeats < REPEATS_MAX;
         watch->has_news = watch->is_due = true;
         watch->news = cause->news > watch->news ? cause->news : watch->news;
         watch->outlook = cause->outlook;
@@ -205,11 +208,9 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
     if (watch->is_due) {
         return;
     }
-    const struct incident_key of_region = key_of_region(cause->alarm, cause->region);
     watch->is_due = watch->phase != WATCH_WAITS ||
                     now_ms - watch->since_ms >= cause->page_after_ms ||
-                    pager_is_open(incidents->pager, &watch->key) ||
-                    pager_has_lost_cause(incidents->pager, &of_region);
+                    pager_is_open(incidents->pager, &watch->key);
     if (!watch->is_due) {
         return;
     }
@@ -250,10 +251,11 @@ static bool belongs_to_crowd(const struct watch *watch, const struct crowd *crow
 }
 
 static struct crowd crowd_of(const struct incidents *incidents, const struct watch *member) {
-    struct crowd crowd = {.key = key_of_region(member->key.alarm, member->region),
-                          .region = member->region,
-                          .first_due_ms = UINT64_MAX};
+    struct crowd crowd = {
+        .key.alarm = member->key.alarm, .region = member->region, .first_due_ms = UINT64_MAX};
     const struct watch *watch;
+    (void)snprintf(crowd.key.subject, sizeof crowd.key.subject, INCIDENT_REGION_PREFIX "%s",
+                   member->region);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
         if (belongs_to_crowd(watch, &crowd) && watch->phase == WATCH_GROUPED) {
             crowd.grouped_count++;
@@ -394,7 +396,12 @@ static void forget_ended_causes(struct incidents *incidents, uint64_t now_ms) {
          * paged, unless its page would ask for a command that is no longer needed. */
         watch->is_due = watch->is_due || (watch->phase == WATCH_WAITS && watch->due_ms != 0 &&
                                           (ALARM_BIT(watch->key.alarm) & ASKS_FOR_COMMAND) == 0);
-        if (watch->is_noted || watch->is_due) {
+        /* A short gap must not restart the delay of a service that is in its region's incident, or
+         * is about to join it. */
+        watch->noted_ms = watch->is_noted ? now_ms : watch->noted_ms;
+        bool is_in_gap = watch->phase != WATCH_ALONE && watch->due_ms != 0 &&
+                         now_ms - watch->noted_ms < INCIDENTS_GONE_MS;
+        if (watch->is_noted || watch->is_due || is_in_gap) {
             TAILQ_INSERT_TAIL(&incidents->watches, watch, link);
         } else {
             free(watch);
@@ -414,6 +421,9 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
     if (watch->has_news && watch->phase == WATCH_GROUPED) {
         struct crowd crowd = crowd_of(incidents, watch);
         begin_region_incident(incidents, &crowd, now_ms);
+    } else if (watch->has_news && watch->wakes) {
+        pager_end(incidents->pager, &watch->key); /* the next round begins it anew */
+        watch->has_news = false;
     } else if (watch->has_news) {
         pager_begin_again(incidents->pager, &watch->key, watch->line, NULL);
         watch->has_news = false;
@@ -451,10 +461,15 @@ struct ending {
 
 static void end_if_over(void *context, const struct incident *incident) {
     const struct ending *ending = context;
-    if (incident->holds && !has_cause(ending->incidents, &incident->key) &&
-        pager_note_gone(ending->incidents->pager, &incident->key, ending->now_ms) >=
-            INCIDENTS_GONE_MS &&
-        ending->is_over(ending->context, &incident->key)) {
+    if (!incident->holds || has_cause(ending->incidents, &incident->key)) {
+        return;
+    }
+    /* After a person's answer, there is no doubt that the cause is gone. */
+    const struct outage_memory *outage = find_outage(ending->incidents, incident->key.subject);
+    bool is_gone = pager_note_gone(ending->incidents->pager, &incident->key, ending->now_ms) >=
+                       INCIDENTS_GONE_MS ||
+                   (outage != NULL && outage->declined_ms == ending->now_ms);
+    if (is_gone && ending->is_over(ending->context, &incident->key)) {
         pager_end(ending->incidents->pager, &incident->key);
     }
 }

@@ -406,11 +406,6 @@ uint64_t pager_note_gone(struct pager *pager, const struct incident_key *key, ui
     return now_ms - page->gone_ms;
 }
 
-bool pager_has_lost_cause(const struct pager *pager, const struct incident_key *key) {
-    const struct page *page = find_page(pager, key);
-    return page != NULL && page->incident.holds && page->edition != 0 && page->gone_ms != 0;
-}
-
 void pager_end(struct pager *pager, const struct incident_key *key) {
     struct page *page = find_page(pager, key);
     if (page != NULL && page->incident.holds) {

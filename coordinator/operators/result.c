@@ -182,7 +182,7 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
     const struct override *held = find_override(facts->state, index);
     if (request->end || held == NULL) {
         answer_say(answer, "%s",
-                   request->end ? "it is no longer in force" : "its time is over already");
+                   request->end ? "done: it is no longer in force" : "its time is over already");
         say_released_moves(facts, service, answer);
         return;
     }
@@ -331,8 +331,8 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
     case NOCTUA__CHOICE_REQUEST__KIND__REJECT:
         if (s->execution.is_turn_rejected && execution_is_open(&s->execution)) {
             answer_say(answer,
-                       "rejected: the move of %s keeps waiting for %s. If the trouble there "
-                       "changes, Noctua decides anew.",
+                       "rejected: the move of %s keeps waiting for %s. Noctua decides anew if the "
+                       "trouble there changes, or if the users' region dies.",
                        s->name, document_region_name(state, s->execution.to));
             break;
         }

@@ -119,7 +119,8 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
             if (outage_say_doubt(facts, service, doubt)) {
                 concern_say(concern->text, "; %s", doubt);
             } else {
-                (void)outage_find_switchover(facts, service, to, concern->command);
+                concern->needs_action =
+                    outage_find_switchover(facts, service, to, concern->command);
             }
         }
     }

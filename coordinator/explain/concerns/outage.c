@@ -10,6 +10,7 @@
 #include "base/advice.h"
 #include "rows.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "core/pace.h"
 #include "core/standing.h"
 #include "explain/concern.h"
@@ -38,7 +39,13 @@
 #define COUNTDOWN_PAGE_DIVISOR 4
 
 /* The values of concern->outlook. A countdown adds its destination and its kind to the last. */
-enum { OUTLOOK_STAYS, OUTLOOK_ANY_MOMENT, OUTLOOK_AFTER_HOLD, OUTLOOK_COUNTDOWN };
+enum {
+    OUTLOOK_STAYS,
+    OUTLOOK_ANY_MOMENT,
+    OUTLOOK_AFTER_HOLD,
+    OUTLOOK_AFTER_VOTES,
+    OUTLOOK_COUNTDOWN
+};
 
 static const char *outage_service_name(const struct facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
@@ -108,9 +115,11 @@ static uint32_t say_later_move(const struct facts *facts, const struct outage *o
     struct held_move held;
     char at[CLOCK_TEXT_SIZE];
     if (!held_move_find(facts, outage->service, &held) || held.is_open ||
-        held.end_ms == UINT64_MAX ||
-        (!outage->of_errors && outage->votes.down < outage->votes.need)) {
+        held.end_ms == UINT64_MAX || move_needs_person(&facts->state->services[outage->service])) {
         return OUTLOOK_STAYS;
+    }
+    if (!outage->of_errors && outage->votes.down < outage->votes.need) {
+        return OUTLOOK_AFTER_VOTES;
     }
     if (held.hold_count == 0) {
         return OUTLOOK_ANY_MOMENT;
@@ -142,8 +151,12 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
         concern_say(why, "; %s", doubt);
     }
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
-    static const char *const until[] = {"", " now, but can at any moment", " yet"};
+    static const char *const until[] = {"", " now, but can at any moment", " yet",
+                                        " until more regions vote"};
     concern->outlook = say_later_move(facts, outage, details);
+    concern->needs_action =
+        outage->stage == OUTAGE_BLOCKED &&
+        (concern->outlook == OUTLOOK_STAYS || concern->outlook == OUTLOOK_AFTER_VOTES);
     concern_say(concern->sentence, ". %s does not move by itself%s: ", name,
                 until[concern->outlook]);
     concern_end_sentence(concern, why,
@@ -317,9 +330,12 @@ bool concern_suspect(const struct facts *facts, uint32_t service, struct concern
         return false;
     }
     concern->hidden = outage.stage != OUTAGE_CONFIRMING || is_blocked_again(facts, service);
-    /* A window that is over already, as at the end of a veto, has no countdown to announce. */
-    concern->page_after_ms =
-        outage.stage == OUTAGE_CONFIRMING ? find_suspect_delay_ms(facts, &outage) : UINT32_MAX;
+    /* A window that has long been over, as at the end of a veto, has no countdown to announce. */
+    bool is_over =
+        outage.stage != OUTAGE_CONFIRMING &&
+        !is_recent(facts, outage.since_wall_ms,
+                   facts->state->spec.services[service].policy.confirm_ms + 2 * DECISION_MS);
+    concern->page_after_ms = is_over ? UINT32_MAX : find_suspect_delay_ms(facts, &outage);
     concern_describe_outage(facts, &outage, concern);
     return true;
 }

@@ -54,9 +54,9 @@ static void describe_wait(const struct facts *facts, uint32_t service, const str
     const char *back = execution->turn == TURN_UNDO ? "back " : "";
     char words[CONCERN_TEXT_SIZE] = "";
     course_say(course, words);
-    concern->region = execution->kind != EXECUTION_FAILOVER ? NONE_INDEX
-                      : course->wait == COURSE_APPROVAL     ? course->turn_from
-                                                            : execution->from;
+    /* A region's page about approvals names `approve --from`, so it must have that region. */
+    uint32_t from = concern->alarm == ALARM_APPROVAL_WANTED ? course->turn_from : execution->from;
+    concern->region = execution->kind == EXECUTION_FAILOVER ? from : NONE_INDEX;
     concern->news = s->ruling.is_lost; /* the users' region has died meanwhile */
     concern_advise(concern, course->command);
     concern_say(concern->text, "the move %sto %s waits: %s", back, to, words);

@@ -299,7 +299,10 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     /* Under a pause, neither waiting nor giving up a step or the runbook lets the move go on. */
     const struct override *pause = state_override(state, OVERRIDE_PAUSE, name, NULL);
     bool is_paused = is_move && course.wait == COURSE_PAUSE;
-    document_offer_end(choices, "let the move go on", pause);
+    if ((execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
+        execution->phase != EXECUTION_CANCELLING) {
+        document_offer_end(choices, "let the move go on", pause);
+    }
     if (!is_paused) {
         document_offer(choices, "wait", ADVICE(watch, name));
     }
@@ -444,16 +447,22 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     }
 }
 
-/* The active region has errors, and no failover is on its way. */
-static void offer_help_with_errors(const struct story *story, const struct concern *errors,
-                                   json_t *choices) {
-    const char *name = story->facts->state->services[story->service].name;
-    if (text_equal(errors->command, ADVICE(explain, name))) {
+/* Offers what helps with an urgent concern of the service, such as errors or a changed record. */
+static void offer_help(void *context, const struct concern *concern) {
+    json_t *choices = context;
+    bool only_shows = concern->command[0] == '\0' ||
+                      text_starts_with(concern->command, "noctuactl explain") ||
+                      text_starts_with(concern->command, "noctuactl status");
+    if (concern->level != CONCERN_NOW || concern->service == NONE_INDEX || concern->hidden) {
+        return;
+    }
+    if (!only_shows) {
+        document_offer(choices, concern->alarm == ALARM_ERRORS ? "" : concern->text,
+                       concern->command);
+    } else if (concern->alarm == ALARM_ERRORS) {
         document_append(choices,
                         document_text("look for the cause in the service, such as its last "
                                       "release or a dependency"));
-    } else {
-        document_offer(choices, "", errors->command);
     }
 }
 
@@ -508,10 +517,8 @@ static json_t *choices_of(const struct story *story) {
     bool has_set_choices =
         (wants_move || story->asked == NULL) && execution_kind_moves(story->move->kind) &&
         document_append_set_choices(story->facts, story->move, !wants_move, choices);
-    struct concern errors = {0};
-    if (!wants_move && story->asked == NULL &&
-        concern_errors(story->facts, story->service, &errors)) {
-        offer_help_with_errors(story, &errors, choices);
+    if (!wants_move && !has_set_choices && story->asked == NULL) {
+        concerns_of_service(story->facts, story->service, offer_help, choices);
     }
     if (!wants_move || has_set_choices) {
         return choices;

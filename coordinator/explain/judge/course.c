@@ -264,7 +264,8 @@ static void describe_turn(const struct course_context *context) {
             say_override(context, held);
         } else if (course->turn_gate == GATE_VETOED) {
             concern_say(course->why, "a person has rejected a change of the move");
-            when = " only if you approve";
+            when = context->s->ruling.is_lost ? " only if you approve"
+                                              : " if you approve, or if the users' region dies";
             advise_command(course, "To approve", ADVICE(approve, context->s->name, turn_region));
         } else {
             concern_say(course->why, "gate %s fails for %s", gate_word(course->turn_gate),

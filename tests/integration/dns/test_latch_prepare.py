@@ -68,5 +68,5 @@ def test_prepared_by_the_letter(group, world, tmp_path):
     world.region(HOME, "hang")
     noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[OTHER]], 60, "traffic moved")
     assert group.wait_for_active(OTHER)
-    noctua.wait_until(lambda: "Traffic moved by latch; records follow" in str(
+    noctua.wait_until(lambda: "The latch is written; records follow" in str(
         group.ask("status", "nocturnal")["concerns"]), 60, "said so")

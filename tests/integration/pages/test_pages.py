@@ -82,7 +82,7 @@ def test_a_pause_that_is_forgotten(group, receiver):
     shorten(group, "pause_forgotten_after")
     group.ctl("pause", "nocturnal", "--reason", "lunch")
     page = wait_for(receiver, "pause_forgotten")
-    assert "nocturnal: by alice" in page["summary"] and '"lunch"; noctuactl resume' in page["summary"]
+    assert "every move: by alice" in page["summary"] and '"lunch"; noctuactl resume' in page["summary"]
     group.ctl("resume", "nocturnal")
     wait_for(receiver, "pause_forgotten", "resolve")
 
@@ -241,7 +241,7 @@ def test_an_upgrade_takes_the_old_keys_back(tmp_path, world, receiver, monkeypat
             node.program = noctua.NOCTUAD
             node.start()
             group.wait_for_leader()
-        wait_for(receiver, "suspect")
+        wait_for(receiver, "approval_wanted")
         wait_for(receiver, "foreign_change")
         noctua.wait_until(lambda: last_actions() == [["resolve"]] * len(old), 30, "the old keys are closed")
 

@@ -94,7 +94,7 @@ def test_a_restore_of_a_named_backup_on_a_named_node(group):
     assert "role operator" in refused(group, 9, "runs", number, "--output", user="vera")
     group.nodes["n3"].kill()
     group.wait_for_leader(besides=["n3"])
-    assert "the output is on n3" in refused(group, 4, "runs", number, "--output")
+    assert "no link to n3: start n3" in refused(group, 4, "runs", number, "--output")
 
 
 @pytest.mark.parametrize("moves", [False, True])

@@ -187,7 +187,7 @@ TEST(test_a_rejected_undo_waits_until_somebody_approves, SHOWN) {
     assert_int_equal(group_execution(&group)->turn, TURN_NONE);
     expect_page(ALARM_APPROVAL_WANTED, NULL);
     expect_page(ALARM_BLOCKED, NULL);
-    expect_page(ALARM_MOVE_STOPPED, "only if you approve. To approve: noctuactl approve nocturnal");
+    expect_page(ALARM_MOVE_STOPPED, "region dies. To approve: noctuactl approve nocturnal");
     struct command *approve = group_new(COMMAND_APPROVE);
     approve->choice = (struct command_choice){
         .service = "nocturnal", .to = "us-east-1", .epoch = group_service(&group)->epoch + 1};

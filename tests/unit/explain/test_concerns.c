@@ -139,7 +139,7 @@ static void target(const void *context, const char *service, const char *zone,
                    struct target_facts *ret) {
     (void)service, (void)zone;
     *ret = (struct target_facts){.result = TARGET_FOREIGN,
-                                 .words = "is and should be: A 1, A 2",
+                                 .words = "found -> expected: A 1, A 2",
                                  .remedy = *(const enum target_remedy *)context};
 }
 
@@ -149,7 +149,7 @@ TEST(test_foreign_change, SHOWN) {
     facts.target = target;
     facts.readings_context = &(enum target_remedy){TARGET_REMEDY_REPAIR};
     keep(document_status(&facts));
-    EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: is and should be: A 1, A 2",
+    EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: found -> expected: A 1, A 2",
                      "noctuactl repair nocturnal"},
                     {"not ready", "nocturnal", "a failover would not work now (failing: zone Z1)",
                      "noctuactl ready nocturnal"});

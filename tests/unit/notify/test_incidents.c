@@ -362,8 +362,7 @@ TEST(a_regions_incident_outlasts_a_gap_although_its_alarm_has_a_delay, set_up, t
     pass(LOOK_MS);
     scene.cause_count = 6;
     pass(60000);
-    assert_got("+down/region:" EAST " ");
-    assert_int_equal(last_service_count(), 6);
+    assert_got("");
 }
 
 TEST(a_page_is_sent_again_when_its_outlook_stays_changed, set_up, tear_down) {
@@ -381,6 +380,21 @@ TEST(a_page_is_sent_again_when_its_outlook_stays_changed, set_up, tear_down) {
     pass(60000);
     assert_got("+suspect/shop ");
     assert_string_equal(last_text("summary"), "test: north");
+    for (uint32_t flip = 0; flip < 20; flip++) {
+        cause->outlook = 6 + flip % 2;
+        pass(INCIDENTS_OUTLOOK_MS + 2 * LOOK_MS);
+    }
+    assert_got("");
+}
+
+TEST(an_outlook_that_needs_action_wakes_the_person_again, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_ERRORS, "shop");
+    pass(10000);
+    assert_got("+errors/shop ");
+    cause->outlook = 1;
+    cause->wakes = true;
+    pass(60000);
+    assert_got("-errors/shop +errors/shop ");
 }
 
 TEST(a_request_for_approval_is_not_paged_after_its_answer, set_up, tear_down) {

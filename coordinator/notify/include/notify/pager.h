@@ -48,8 +48,6 @@ void pager_begin_again(struct pager *pager, const struct incident_key *key, cons
 /* Notes that the open incident has no cause now, and returns for how long that has been so. If a
  * cause returns, pager_begin sends its text under the same key. */
 uint64_t pager_note_gone(struct pager *pager, const struct incident_key *key, uint64_t now_ms);
-/* Whether this process has begun the incident, which is still open although its cause is gone. */
-bool pager_has_lost_cause(const struct pager *pager, const struct incident_key *key);
 /* An earlier process or another node has begun the incident. The incident stays open, and nothing
  * is sent for it before pager_begin or pager_end. */
 void pager_inherit(struct pager *pager, const struct incident *incident);
