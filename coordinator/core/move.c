@@ -261,6 +261,13 @@ bool move_holds_failover(const struct service *service, bool automatic) {
     return execution_is_moving(&service->execution) && !gives_way_to_failover(service, automatic);
 }
 
+bool move_holds_operation(const struct service *service, enum execution_kind kind) {
+    const struct execution *execution = &service->execution;
+    return kind == EXECUTION_FAILOVER
+               ? move_holds_failover(service, false)
+               : execution_is_moving(execution) || execution_is_preparing(execution);
+}
+
 bool move_needs_person(const struct service *service) {
     /* After a lapsed takeover, Noctua decides that failover again, or brings the parts back. */
     return service->half_moved && !gives_way_to_failover(service, true) &&

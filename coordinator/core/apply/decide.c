@@ -412,16 +412,6 @@ static bool epoch_is_right(const struct state *state, const struct service *serv
            c->epoch - service->epoch <= (may_jump ? ADOPT_EPOCHS_MAX : 1);
 }
 
-/* Returns true if the service's open operation prevents a new operation of this kind. An open move
- * normally prevents every new operation. But a failover may replace some moves
- * (move_holds_failover). */
-static bool is_blocked_by_open_operation(const struct service *service, enum execution_kind kind) {
-    const struct execution *execution = &service->execution;
-    return kind == EXECUTION_FAILOVER
-               ? move_holds_failover(service, false)
-               : execution_is_moving(execution) || execution_is_preparing(execution);
-}
-
 /* Returns true if the service's standby may be scaled down now. That requires that the active
  * region isn't suspected, the service isn't half-moved, no operation is open, and the cooldown
  * after the last move is over. */
@@ -444,7 +434,7 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
     if (!adopt && !service_is_managed(s)) {
         return CORE_NOT_ADOPTED;
     }
-    if (is_blocked_by_open_operation(s, c->kind)) {
+    if (move_holds_operation(s, c->kind)) {
         return CORE_IN_PROGRESS;
     }
     if (c->kind == EXECUTION_STANDBY && !may_lower_standby(state, service)) {

@@ -6,6 +6,7 @@
 #include "rows.h"
 #include "core/capacity.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "explain/checks.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
@@ -105,6 +106,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
     document_say_errors(facts, service, s->active, concern->text);
     concern_advise(concern, ADVICE(explain, s->name));
     uint32_t to = find_better_standby(facts, service);
+    bool has_move = move_holds_operation(s, EXECUTION_SWITCHOVER);
     concern->outlook = to;
     if (to == NONE_INDEX) {
         say_why_no_standby_helps(facts, service, concern);
@@ -112,7 +114,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
         const char *name = document_region_name(state, to);
         concern_say(concern->text, "; %s is %s", name,
                     capacity_is_cold(state, service, to) ? "a cold standby" : "clearly better");
-        if (!errors_may_move_service(state, service) && !execution_is_moving(&s->execution)) {
+        if (!errors_may_move_service(state, service) && !has_move) {
             concern_say(concern->text,
                         ", but errors move the service only if the check has `errors`");
             char doubt[CONCERN_TEXT_SIZE] = "";
@@ -125,7 +127,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
         }
     }
     concern_say(concern->page, "%s has errors, and %s: %s", s->name,
-                execution_is_moving(&s->execution)               ? "its move is under way"
+                has_move                                         ? "its move is under way"
                 : to == NONE_INDEX                               ? "no move would help"
                 : has_errors_key(&state->spec.services[service]) ? "a failover may follow"
                                                                  : "moves only if you order it",

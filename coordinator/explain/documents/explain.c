@@ -447,12 +447,18 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     }
 }
 
+struct help {
+    const char *service;
+    json_t *choices;
+};
+
 /* Offers what helps with an urgent concern of the service, such as errors or a changed record. */
 static void offer_help(void *context, const struct concern *concern) {
-    json_t *choices = context;
+    const struct help *help = context;
+    json_t *choices = help->choices;
     bool only_shows = concern->command[0] == '\0' ||
-                      text_starts_with(concern->command, "noctuactl explain") ||
-                      text_starts_with(concern->command, "noctuactl status");
+                      text_equal(concern->command, ADVICE(explain, help->service)) ||
+                      text_equal(concern->command, ADVICE(status, help->service));
     if (concern->level != CONCERN_NOW || concern->service == NONE_INDEX || concern->hidden) {
         return;
     }
@@ -518,7 +524,8 @@ static json_t *choices_of(const struct story *story) {
         (wants_move || story->asked == NULL) && execution_kind_moves(story->move->kind) &&
         document_append_set_choices(story->facts, story->move, !wants_move, choices);
     if (!wants_move && !has_set_choices && story->asked == NULL) {
-        concerns_of_service(story->facts, story->service, offer_help, choices);
+        concerns_of_service(story->facts, story->service, offer_help,
+                            &(struct help){s->name, choices});
     }
     if (!wants_move || has_set_choices) {
         return choices;

@@ -272,10 +272,8 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     } else if (kind == EXECUTION_SWITCHOVER) {
         read_switchover_gate(facts, ret);
     }
-    /* Only a failover may replace an open move. For every other operation, an open move fails the
-     * gate `in_progress`. */
-    if (kind != EXECUTION_FAILOVER && execution_is_moving(&s->execution) &&
-        ret->gates[GATE_IN_PROGRESS].result == GATE_PASS) {
+    /* The gate was read for a failover, which may replace more than other operations may. */
+    if (move_holds_operation(s, kind) && ret->gates[GATE_IN_PROGRESS].result == GATE_PASS) {
         ret->gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_FAIL, .value = 1};
         ret->failing |= GATE_BIT(GATE_IN_PROGRESS);
     }

@@ -75,6 +75,13 @@ TEST(test_cancel_is_advised_only_while_it_leaves_the_service_whole, SHOWN) {
     expect_choices(watch, "if that operation is stuck: noctuactl explain nocturnal");
 }
 
+TEST(test_the_preview_refuses_a_second_switchover_while_the_first_prepares, SHOWN) {
+    open_with(WITH_COPIES);
+    begin_switchover(STEP_CAPACITY);
+    refuse(EXECUTION_SWITCHOVER, WEST);
+    expect_text("failing.0", "in_progress");
+}
+
 TEST(test_a_failure_that_follows_the_users_gets_no_third_move, SHOWN) {
     begin_failover(east_down);
     group_carry_out(&group);

@@ -56,6 +56,9 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
 /* Whether a new failover must wait because of the service's open operation. Pass true as
  * `automatic` for a failover that Noctua decides, and false for one that a person orders. */
 bool move_holds_failover(const struct service *service, bool automatic);
+/* Whether the service's open operation prevents a person's new operation of this kind. Only a
+ * failover may replace some moves. */
+bool move_holds_operation(const struct service *service, enum execution_kind kind);
 /* Whether only a person may order the service's next move. That is so if the service is half-moved,
  * and Noctua isn't allowed to resolve that with an automatic failover. */
 bool move_needs_person(const struct service *service);
