@@ -196,8 +196,6 @@ void runs_note_spec(struct apply *a, const struct spec *spec);
  * hold`, and must be 0 otherwise. */
 enum core_error run_find_runbook(const struct apply *a, uint32_t service, const char *name,
                                  uint64_t spec_index, uint64_t hold_until_ms, uint32_t *ret);
-/* Returns the runbook's open run, or NULL if it has none. */
-struct run *run_find_open(const struct state *state, const char *service, const char *runbook);
 
 /* Begins a run in state->runs[run_index], and stops any open run that was there. The caller must
  * have checked that the run may begin. If the run begins by itself, `starter` says what started it,

@@ -193,7 +193,7 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
                         execution_result_text(s->execution.result));
         }
     }
-    concern_advise(concern, ADVICE(status, s->name));
+    concern_advise(concern, ADVICE(history, s->name));
     concern_say(concern->page, "%s: Noctua gave up a move, and %s %s: %s", s->name,
                 kind == ENDING_ENDED    ? "the service stays in"
                 : kind == ENDING_UNDONE ? "the service goes back to"
@@ -300,6 +300,9 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
         advise_move_to_active(facts, service, concern);
     } else if (may_run) {
         concern_advise(concern, ADVICE(explain, s->name));
+    } else if (run_find_open(state, s->name, runbook) != NULL) {
+        concern_say(concern->text, "; it is running");
+        concern_advise(concern, ADVICE(runs));
     } else {
         concern_advise(concern, ADVICE(run, s->name, runbook));
     }

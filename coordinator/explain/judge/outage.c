@@ -515,15 +515,13 @@ bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CON
     if (region_is_silent(state, s->active) || node_is_alone(facts)) {
         return false;
     }
-    for (uint32_t i = 0; i < state->run_count; i++) {
-        const struct run *run = &state->runs[i];
-        if (run->phase == RUN_OPEN && !run_is_before_switch(run) && !run_waits_for_person(run) &&
-            run_silent_node(state, run) == NULL && text_equal(run->service, s->name) &&
-            text_equal(run->runbook, state->spec.services[service].before_switch)) {
-            concern_say(text, "runbook %s is running, and may be the cause. Let it end first",
-                        run->runbook);
-            return true;
-        }
+    const struct run *run =
+        run_find_open(state, s->name, state->spec.services[service].before_switch);
+    if (run != NULL && !run_is_before_switch(run) && !run_waits_for_person(run) &&
+        run_silent_node(state, run) == NULL) {
+        concern_say(text, "runbook %s is running, and may be the cause. Let it end first",
+                    run->runbook);
+        return true;
     }
     /* People leave a region with errors by a switchover. Before a death, a switchover was a drill.
      */

@@ -267,7 +267,12 @@ void score_take_sample(struct sim *sim) {
 }
 
 bool score_serves_all(void) {
-    return score.samples[score.count - 1].served == 100;
+    for (uint32_t t = score_before(score.count, SAMPLES(20)); t < score.count; t++) {
+        if (score.samples[t].served < 100) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* --- the end --- */

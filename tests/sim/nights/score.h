@@ -61,7 +61,7 @@ struct score_counts {
 
 void score_begin(struct sim *sim);
 void score_take_sample(struct sim *sim);
-/* Whether the last sample found all users served. */
+/* Whether all users have been served for the last 20 s. */
 bool score_serves_all(void);
 /* After the last event: whether the night has been steady for long enough, or never will be. */
 bool score_is_complete(struct sim *sim, bool is_moving);

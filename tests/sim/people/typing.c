@@ -1,7 +1,7 @@
 /* The person on call in a night with --on-call, who types exactly the command of the newest page.
  * If that command only shows something, the person types the first choice of `explain`, unless that
- * choice is to wait. As docs/3am.md says, a move is stopped only if users are served, and no
- * member is declared dead on a page's word alone.
+ * choice is to wait. As docs/3am.md says, a move is stopped only if users are served, and the two
+ * overrides that can lose data need more than a page's word.
  *
  * A command that Noctua still advises must be accepted. The score judges what follows. */
 #include <stdlib.h>
@@ -169,7 +169,7 @@ static bool type_line(const struct typed *typed, const struct facts *facts,
 }
 
 static void heed(struct typed *typed, const struct facts *facts) {
-    static const char shows[] = " status explain watch capacity runs ready nodes ";
+    static const char shows[] = " status explain watch capacity runs ready nodes history ";
     static struct command command;
     struct sim *sim = typed->node->sim;
     concerns_each(facts, look_for_advice, typed);
@@ -178,7 +178,8 @@ static void heed(struct typed *typed, const struct facts *facts) {
         return;
     }
     if ((is_one_of(typed, " veto pause maintenance ") && !score_serves_all()) ||
-        value_of(typed, "--declare-dead")[0] != '\0') {
+        strstr(typed->line, "--declare-dead") != NULL ||
+        strstr(typed->line, "--skip replication_lag") != NULL) {
         return;
     }
     if (is_one_of(typed, " run ") && sim->night.reruns++ >= RERUN_MAX) {

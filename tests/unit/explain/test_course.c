@@ -136,7 +136,7 @@ TEST(test_at_level_4_a_switchover_waits_and_is_ended, SHOWN) {
     expect_status("MOVE ENDED",
                   "nocturnal: us-west-2 could not take the users, so Noctua ended the switchover; "
                   "nothing was promoted. Users are in us-east-1, which is up and has the lease. "
-                  "The details: noctuactl status nocturnal");
+                  "The details: noctuactl history nocturnal");
     expect_ending("ended");
     explain();
     expect_text("headline", "NOT MOVED: epoch 2: us-west-2 could not take the users, so Noctua "
@@ -153,7 +153,7 @@ TEST(test_a_switchover_that_has_taken_only_the_lease_is_ended_at_once, SHOWN) {
     expect_status("MOVE ENDED",
                   "nocturnal: us-west-2 was down, so Noctua ended the switchover; "
                   "nothing was promoted. Users are in us-east-1, which is up and has the lease. "
-                  "The details: noctuactl status nocturnal");
+                  "The details: noctuactl history nocturnal");
     expect_ending("ended");
     pass(all_up, 300);
     expect_alarms(0);
@@ -236,7 +236,7 @@ TEST(test_an_undo_asks_nobody_to_mend_the_service, SHOWN) {
         "us-east-1. Epoch 3 is under way: a stopped program of runbook prepare may still run on "
         "n3. Users are in us-east-1, which is up; no region has the lease; its store may be "
         "read-only until before_switch has ended. The runbook goes on "
-        "when that program ends, or n3 falls silent. The details: noctuactl status nocturnal");
+        "when that program ends, or n3 falls silent. The details: noctuactl history nocturnal");
     expect_ending("undone");
     finish_runbook();
     group_carry_out(&group);
@@ -244,7 +244,7 @@ TEST(test_an_undo_asks_nobody_to_mend_the_service, SHOWN) {
     expect_status("MOVE UNDONE",
                   "nocturnal: us-west-2 was down, so Noctua began epoch 3 to undo the switchover, "
                   "back to us-east-1. Users are in us-east-1, which is up and has the lease. Epoch "
-                  "3 is over (done). The details: noctuactl status nocturnal");
+                  "3 is over (done). The details: noctuactl history nocturnal");
     expect_ending("undone");
 }
 
@@ -288,7 +288,7 @@ TEST(test_a_redirection, SHOWN) {
     expect_status("MOVE REDIRECTED",
                   "nocturnal: us-west-2 was down, so Noctua redirected the failover to "
                   "ca-central-1, as epoch 3. Users are in ca-central-1, which is up and has the "
-                  "lease. Epoch 3 is over (done). The details: noctuactl status nocturnal");
+                  "lease. Epoch 3 is over (done). The details: noctuactl history nocturnal");
     expect_ending("redirected");
 }
 

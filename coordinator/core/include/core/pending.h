@@ -149,6 +149,8 @@ bool run_move_is_latched(const struct state *state, const struct run *run);
 bool state_holds_run(const struct state *state, const struct run *run, enum run_step_kind kind);
 /* Returns the open run that belongs to the step `before_switch` of the service's move, or NULL. */
 const struct run *state_find_before_switch(const struct state *state, uint32_t service);
+/* Returns the runbook's open run, or NULL if it has none. */
+struct run *run_find_open(const struct state *state, const char *service, const char *runbook);
 /* If the step's target is a DNS zone or the latch's bucket, returns its settings, such as the IAM
  * role and the name of the fence record. Returns NULL for any other target, and for a step `settle`
  * whose debt is already settled. */
