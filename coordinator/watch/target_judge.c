@@ -105,7 +105,7 @@ static void judge_records(const struct zone_view *view, uint32_t active,
         finding->facts.result = TARGET_FOREIGN;
         finding->facts.remedy = code == ERROR_OK ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_EDIT;
         (void)snprintf(finding->words, sizeof finding->words, "%s%.220s",
-                       code == ERROR_OK ? "found -> expected: " : "",
+                       code == ERROR_OK ? "a repair would change: " : "",
                        code == ERROR_OK ? diff : error.message);
         return;
     }
@@ -149,7 +149,7 @@ static void judge_latch(const struct state *state, uint32_t s, const struct driv
     if (diff[0] != '\0') {
         finding->facts.result = TARGET_FOREIGN;
         finding->facts.remedy = TARGET_REMEDY_REPAIR;
-        (void)snprintf(finding->words, sizeof finding->words, "found -> expected: %s", diff);
+        (void)snprintf(finding->words, sizeof finding->words, "a repair would change: %s", diff);
         return;
     }
     finding->facts.result = judge_fence(state, &state->services[s], false, reading, finding)

@@ -115,8 +115,10 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
         concern_say(concern->text, "; %s is %s", name,
                     capacity_is_cold(state, service, to) ? "a cold standby" : "clearly better");
         if (!errors_may_move_service(state, service) && !has_move) {
-            concern_say(concern->text,
-                        ", but errors move the service only if the check has `errors`");
+            concern_say(concern->text, ", but %s",
+                        has_errors_key(&state->spec.services[service])
+                            ? "too few probes fail for an automatic move"
+                            : "the spec allows no automatic move because of errors");
             char doubt[CONCERN_TEXT_SIZE] = "";
             if (outage_say_doubt(facts, service, doubt)) {
                 concern_say(concern->text, "; %s", doubt);

@@ -210,6 +210,11 @@ static json_t *window_headline(const struct story *story) {
                                : document_text("NOT MOVED: the outage isn't confirmed");
 }
 
+static void note_foreign_change(void *context, const struct concern *concern) {
+    bool *has_one = context;
+    *has_one = *has_one || concern->alarm == ALARM_FOREIGN_CHANGE;
+}
+
 static json_t *headline(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct service *s = &state->services[story->service];
@@ -237,6 +242,14 @@ static json_t *headline(const struct story *story) {
     struct concern errors = {0};
     if (concern_errors(story->facts, story->service, &errors)) {
         return document_format("NOT MOVED: %s", errors.text);
+    }
+    bool is_changed = false;
+    if (s->execution.result == RESULT_DONE) {
+        concerns_of_service(story->facts, story->service, note_foreign_change, &is_changed);
+    }
+    if (is_changed) {
+        return document_text("NOT REPAIRED: somebody changed a record or a fence. Only the "
+                             "provider's own log, such as CloudTrail, can tell who");
     }
     if (story->of_execution) {
         return ended_headline(story);

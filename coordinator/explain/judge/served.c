@@ -5,6 +5,7 @@
 
 #include <assert.h>
 
+#include "core/errors.h"
 #include "explain/concern.h"
 #include "explain/words.h"
 
@@ -49,6 +50,8 @@ bool concern_not_served(const struct facts *facts, uint32_t service, struct conc
         !votes_say_alive(facts->state, service, s->active)) {
         return false;
     }
+    /* In a region with errors, the URL fails for the same reason, and `ready` can't help. */
+    concern->hidden = errors_are_seen(facts->state, service, s->active);
     concern_say(concern->text, "%s", served.words);
     concern_advise(concern, ADVICE(ready, s->name));
     return true;

@@ -139,7 +139,7 @@ static void target(const void *context, const char *service, const char *zone,
                    struct target_facts *ret) {
     (void)service, (void)zone;
     *ret = (struct target_facts){.result = TARGET_FOREIGN,
-                                 .words = "found -> expected: A 1, A 2",
+                                 .words = "a repair would change: A 1, A 2",
                                  .remedy = *(const enum target_remedy *)context};
 }
 
@@ -149,10 +149,13 @@ TEST(test_foreign_change, SHOWN) {
     facts.target = target;
     facts.readings_context = &(enum target_remedy){TARGET_REMEDY_REPAIR};
     keep(document_status(&facts));
-    EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: found -> expected: A 1, A 2",
+    EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: a repair would change: A 1, A 2",
                      "noctuactl repair nocturnal"},
                     {"not ready", "nocturnal", "a failover would not work now (failing: zone Z1)",
                      "noctuactl ready nocturnal"});
+    keep(document_explain(&facts, 0, NULL));
+    assert_non_null(strstr(json_string_value(at("headline")), "NOT REPAIRED: somebody changed"));
+    expect_text("choice_parts.0.command", "noctuactl repair nocturnal");
     facts.readings_context = &(enum target_remedy){TARGET_REMEDY_ADOPT};
     keep(document_status(&facts));
     expect_text("concerns.0.command", "noctuactl adopt nocturnal");
