@@ -177,10 +177,11 @@ static void print_closed_gates(const json_t *document, FILE *out) {
 
 static void print_explanation(const json_t *document, bool with_gates, FILE *out) {
     const char *why = field_text(document, "why");
+    const char *outage = field_text(document, "outage");
     (void)fprintf(out, "%s%s%s\n", field_text(document, "headline"), why[0] == '\0' ? "" : ": ",
                   why);
-    if (field_text(document, "outage")[0] != '\0') {
-        (void)fprintf(out, "%s.\n", field_text(document, "outage"));
+    if (outage[0] != '\0') {
+        (void)fprintf(out, "%s%s\n", outage, outage[strlen(outage) - 1] == '?' ? "" : ".");
     }
     if (with_gates) {
         table_show(table_of_gates(document), out);

@@ -13,7 +13,8 @@
 
 #define OUTAGE_GAP_MS 10000 /* an outage ends after this long without a cause */
 #define JUST_STARTED_MS 20000
-#define REPEATS_MAX 6 /* so a changed outlook is paged within about five minutes */
+#define WAKE_GAP_MS 60000 /* a region's incident is begun anew at most this often */
+#define REPEATS_MAX 6     /* so a changed outlook is paged within about five minutes */
 /* The limits for the parts of a region's page; the field `services` has all names. */
 #define EXAMPLE_MAX_BYTES 300
 #define NAMES_END_BYTES 500
@@ -57,6 +58,7 @@ struct watch {
     uint64_t noted_ms;   /* when the cause last held */
     uint64_t due_ms;     /* when the alarm first became due; 0 if it has not */
     uint64_t grouped_ms; /* when its region's incident began */
+    uint64_t woken_ms;   /* when it last made its incident begin anew; 0 if never */
     uint64_t few_ms;     /* since when that incident has had few services; 0 if it has many */
     char line[PAGER_DETAIL_SIZE];
     size_t statement_length;
@@ -242,6 +244,7 @@ struct crowd {
     const char *region;
     uint32_t grouped_count, waiting_count;
     uint64_t grouped_ms;                /* when the incident began; valid if grouped_count > 0 */
+    uint64_t woken_ms;                  /* the latest of its services */
     uint64_t first_due_ms, last_due_ms; /* of the services that wait */
 };
 
@@ -260,6 +263,7 @@ static struct crowd crowd_of(const struct incidents *incidents, const struct wat
         if (belongs_to_crowd(watch, &crowd) && watch->phase == WATCH_GROUPED) {
             crowd.grouped_count++;
             crowd.grouped_ms = watch->grouped_ms;
+            crowd.woken_ms = watch->woken_ms > crowd.woken_ms ? watch->woken_ms : crowd.woken_ms;
         } else if (belongs_to_crowd(watch, &crowd)) {
             crowd.waiting_count++;
             crowd.first_due_ms =
@@ -421,9 +425,6 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
     if (watch->has_news && watch->phase == WATCH_GROUPED) {
         struct crowd crowd = crowd_of(incidents, watch);
         begin_region_incident(incidents, &crowd, now_ms);
-    } else if (watch->has_news && watch->wakes) {
-        pager_end(incidents->pager, &watch->key); /* the next round begins it anew */
-        watch->has_news = false;
     } else if (watch->has_news) {
         pager_begin_again(incidents->pager, &watch->key, watch->line, NULL);
         watch->has_news = false;
@@ -435,6 +436,19 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
                                        : find_outage(incidents, watch->key.subject);
     if (outage != NULL) {
         outage->was_paged = true;
+    }
+}
+
+/* Ends the watch's incident, so that the next round begins it anew. PagerDuty wakes nobody for a
+ * new text in an open incident. */
+static void wake_again(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
+    const struct crowd crowd = crowd_of(incidents, watch);
+    bool is_grouped = watch->phase == WATCH_GROUPED;
+    watch->wakes = false;
+    if (!is_grouped || crowd.woken_ms == 0 || now_ms - crowd.woken_ms >= WAKE_GAP_MS) {
+        pager_end(incidents->pager, is_grouped ? &crowd.key : &watch->key);
+        watch->woken_ms = now_ms;
+        watch->has_news = true;
     }
 }
 
@@ -483,6 +497,11 @@ void incidents_settle(struct incidents *incidents, uint64_t now_ms,
     TAILQ_FOREACH(watch, &incidents->watches, link) {
         if (watch->is_due) {
             page_if_ready(incidents, watch, now_ms);
+        }
+    }
+    TAILQ_FOREACH(watch, &incidents->watches, link) {
+        if (watch->wakes) {
+            wake_again(incidents, watch, now_ms);
         }
     }
     pager_each(incidents->pager, end_if_over, &ending);

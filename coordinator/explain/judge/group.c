@@ -105,9 +105,12 @@ uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service) {
         return gates[GATE_CONFIRMED].value;
     }
     const struct report *own = facts->own_report;
-    bool knows = own != NULL &&
-                 own->windows[service].suspect_index == state->services[service].suspect.index;
-    return knows ? own->windows[service].age_ms : UINT64_MAX;
+    if (own == NULL) {
+        return UINT64_MAX;
+    }
+    /* A window that is missing from the last report has opened since that report. */
+    const struct report_window *window = &own->windows[service];
+    return window->suspect_index == state->services[service].suspect.index ? window->age_ms : 0;
 }
 
 bool service_is_shown_moving(const struct service *service) {

@@ -184,6 +184,7 @@ def test_a_declaration_is_checked(moving, replica_set, writer, world):
         assert done.returncode in (2, 3) and words in done.stderr, (declared, done.stderr)
     done = failover(moving, check=False)
     assert done.returncode == 3 and "--declare-dead" in done.stdout
+    assert "?." not in moving.ctl("explain", "nocturnal").stdout
     # A declaration is about one epoch, and one plan.
     wait_for_plan(moving)
     plan = moving.ask("plan", "nocturnal", "--to", WEST, *DECLARED, "--skip", "replication_lag")

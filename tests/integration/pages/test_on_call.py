@@ -35,7 +35,9 @@ def test_a_veto_is_pasted_and_ended_on_a_terminal(bare_group, world):
     noctua.wait_until(lambda: "at once" in str(group.ask("status")["held_moves"]), 20, "only the veto holds the move")
     assert f"Without the veto, nocturnal moves to {WEST}" in str(on_terminal(group, "unveto", "nocturnal", types="no"))
     assert group.service()["state"] == "vetoed"
-    assert f"to {WEST}" in group.ctl("unveto", "nocturnal").stdout
+    group.ctl("pause", "nocturnal", "--for", "1h", "--reason", "INC-1")
+    assert "nocturnal is still held until " in group.ctl("unveto", "nocturnal").stdout
+    assert f"to {WEST}" in group.ctl("resume", "nocturnal").stdout
     group.wait_for_active(WEST)
 
 

@@ -229,6 +229,20 @@ TEST(test_a_rejected_redirection_does_not_cover_the_death_of_the_users_region, S
     assert_int_equal(group_execution(&group)->turn, TURN_REDIRECT);
 }
 
+TEST(test_a_turn_rejected_during_errors_is_free_for_another_reason, SHOWN) {
+    static const enum reason reasons[] = {REASON_ERRORS, REASON_ERRORS, REASON_DOWN};
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
+        struct command *ruling = group_new_ruling(&group, 0, ALLOW_PREPARING);
+        ruling->ruling.ruling.to = EAST;
+        ruling->ruling.ruling.reason = reasons[i];
+        group_service(&group)->execution.is_turn_rejected = true;
+        assert_int_equal(group_do(&group, ruling), CORE_OK);
+        assert_int_equal(group_execution(&group)->is_turn_rejected, i == 1);
+    }
+}
+
 TEST(test_the_end_of_a_veto_opens_no_second_countdown, SHOWN) {
     let_east_die(0);
     hold(OVERRIDE_VETO, "", 2 * MINUTE);

@@ -191,3 +191,13 @@ TEST(status_cautions_only_if_users_are_known_to_fail, SHOWN) {
         assert_int_equal(json_array_size(at("concerns")), concerns_before + rows[i].concerns);
     }
 }
+
+TEST(one_good_answer_among_many_errors_does_not_speak_for_all_users, SHOWN) {
+    begin();
+    group.errors[EAST] = ERRORS_MANY;
+    (void)group_run(&group, EVERYBODY, all_up, 5, 1000, NULL);
+    facts.served = read_served;
+    served = (struct served_facts){.result = SERVED_YES, .words = "why"};
+    keep(document_service(&facts, 0));
+    expect_text("users.text", "Only some requests are served: why.");
+}

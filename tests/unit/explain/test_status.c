@@ -237,6 +237,10 @@ TEST(test_service, SHOWN) {
     expect_number("suspect.confirming_ms", 12000);
     expect_text("sentence",
                 "The service moves to us-west-2 in 18s. A veto must come before 22:13:54 UTC.");
+    /* Its first page may be written before its first report about the window. */
+    group.reports[2]->windows[0] = (struct report_window){0};
+    show_service(document_service, 2);
+    expect_number("suspect.confirming_ms", 0);
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 60000), CORE_OK);
     show_service(document_service, LEADER_PLACE);
     expect_text("sentence", "The service stays in us-east-1: alice vetoed moves 0s ago.");

@@ -397,6 +397,23 @@ TEST(an_outlook_that_needs_action_wakes_the_person_again, set_up, tear_down) {
     assert_got("-errors/shop +errors/shop ");
 }
 
+TEST(a_regions_incident_wakes_the_person_once_for_services_that_need_action, set_up, tear_down) {
+    add_many(ALARM_BLOCKED, 1, 6);
+    pass(10000);
+    assert_got("+blocked/region:" EAST " ");
+    scene.causes[0].outlook = 1;
+    for (size_t i = 3; i < 6; i++) {
+        scene.causes[i].outlook = 1;
+        scene.causes[i].wakes = true;
+        scene.causes[i].line = "needs you";
+        scene.causes[i].statement_length = strlen("needs you");
+        pass(INCIDENTS_OUTLOOK_MS + 4 * LOOK_MS);
+        assert_got(i == 3 ? "-blocked/region:" EAST " +blocked/region:" EAST " "
+                          : "+blocked/region:" EAST " ");
+        assert_non_null(strstr(last_text("summary"), "6 services: needs you"));
+    }
+}
+
 TEST(a_request_for_approval_is_not_paged_after_its_answer, set_up, tear_down) {
     add_many(ALARM_APPROVAL_WANTED, 1, 6);
     pass(LOOK_MS);

@@ -175,8 +175,8 @@ static void check_failover_is_told(const json_t *status, const json_t *service) 
     char first[256];
     const char *summary = json_member_text(status, "summary");
     (void)snprintf(first, sizeof first, "%.*s", (int)strcspn(summary, "."), summary);
-    if (strstr(first, "failed over to us-west-2") == NULL ||
-        strstr(first, "us-east-1 is still down") == NULL) {
+    if (!text_starts_with(first, "nocturnal failed over ") ||
+        strstr(first, " ago to us-west-2, and us-east-1 is still down") == NULL) {
         BROKEN("after a failover: %s", summary);
     }
 }
