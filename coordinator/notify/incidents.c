@@ -13,8 +13,9 @@
 
 #define OUTAGE_GAP_MS 10000 /* an outage ends after this long without a cause */
 #define JUST_STARTED_MS 20000
-#define WAKE_GAP_MS 60000 /* a region's incident is begun anew at most this often */
-#define REPEATS_MAX 6     /* so a changed outlook is paged within about five minutes */
+#define REPEATS_MAX 6      /* so a changed outlook is paged within about five minutes */
+#define WAKE_REPEATS_MAX 2 /* ... and a call to act within 20 s */
+#define REPEATS_FORGOTTEN_MS 600000
 /* The limits for the parts of a region's page; the field `services` has all names. */
 #define EXAMPLE_MAX_BYTES 300
 #define NAMES_END_BYTES 500
@@ -44,8 +45,10 @@ struct watch {
     enum watch_phase phase;
     char region[NAME_SIZE];
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
-    bool is_crowded, announces, url_works, wakes;
-    bool told_once; /* as in the cause that was noted last */
+    bool is_crowded, announces, url_works, leads;
+    bool owes_wake;  /* the incident must end and begin anew, because a person must now act */
+    bool was_missed; /* no cause was noted in the last round */
+    bool told_once;  /* as in the cause that was noted last */
     /* This alarm is the only page of an outage that a person has decided about. */
     bool is_only_page;
     bool has_news;       /* in this round, a cause has a higher `news` than was paged */
@@ -54,12 +57,12 @@ struct watch {
     uint32_t outlook;    /* that was paged */
     uint64_t outlook_ms; /* when the cause last had that outlook */
     uint64_t moves_wall_ms;
-    uint64_t since_ms;   /* since when the cause has held */
-    uint64_t noted_ms;   /* when the cause last held */
-    uint64_t due_ms;     /* when the alarm first became due; 0 if it has not */
-    uint64_t grouped_ms; /* when its region's incident began */
-    uint64_t woken_ms;   /* when it last made its incident begin anew; 0 if never */
-    uint64_t few_ms;     /* since when that incident has had few services; 0 if it has many */
+    uint64_t since_ms;    /* since when the cause has held */
+    uint64_t noted_ms;    /* when the cause last held */
+    uint64_t due_ms;      /* when the alarm first became due; 0 if it has not */
+    uint64_t grouped_ms;  /* when its region's incident began */
+    uint64_t repeated_ms; /* when the page was last repeated */
+    uint64_t few_ms;      /* since when that incident has had few services; 0 if it has many */
     char line[PAGER_DETAIL_SIZE];
     size_t statement_length;
 };
@@ -179,6 +182,39 @@ static void keep_line(struct watch *watch, const struct incident_cause *cause) {
     (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
 }
 
+/* Returns for how long the cause's outlook must differ before the page is repeated. An outlook that
+ * keeps changing is paged ever more seldom, unless a move is announced. */
+static uint64_t steady_ms(const struct watch *watch, const struct incident_cause *cause) {
+    uint32_t most = cause->announces ? 0 : cause->wakes ? WAKE_REPEATS_MAX : REPEATS_MAX;
+    return (uint64_t)INCIDENTS_OUTLOOK_MS << (watch->repeats < most ? watch->repeats : most);
+}
+
+/* Sets `has_news` if the cause differs so much from what was paged that the page is repeated. */
+static void note_change(struct watch *watch, const struct incident_cause *cause, uint64_t now_ms) {
+    bool stays = watch->phase == WATCH_ALONE ||
+                 (watch->phase == WATCH_GROUPED && text_equal(watch->region, cause->region));
+    /* After a gap, a countdown has a new deadline. */
+    bool counts_anew = watch->was_missed && cause->announces;
+    watch->leads = cause->leads;
+    watch->owes_wake = watch->owes_wake && stays && cause->wakes;
+    watch->repeats = now_ms - watch->repeated_ms < REPEATS_FORGOTTEN_MS ? watch->repeats : 0;
+    if (!stays || cause->is_hidden || cause->outlook == watch->outlook) {
+        watch->outlook_ms = now_ms;
+    }
+    if (!stays) {
+        watch->outlook = cause->outlook;
+    } else if (cause->news > watch->news || counts_anew ||
+               now_ms - watch->outlook_ms >= steady_ms(watch, cause)) {
+        watch->owes_wake = watch->owes_wake || (cause->wakes && cause->outlook != watch->outlook);
+        watch->repeats += watch->repeats < REPEATS_MAX;
+        watch->has_news = watch->is_due = true;
+        watch->news = cause->news > watch->news ? cause->news : watch->news;
+        watch->outlook = cause->outlook;
+        watch->outlook_ms = watch->repeated_ms = now_ms;
+        keep_line(watch, cause);
+    }
+}
+
 void incidents_note(struct incidents *incidents, const struct incident_cause *cause,
                     uint64_t now_ms) {
     if (cause->region[0] != '\0') {
@@ -189,24 +225,7 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
     }
     struct watch *watch = note_watch(incidents, cause->alarm, cause->service, now_ms);
     watch->told_once = cause->told_once;
-    bool stays = watch->phase == WATCH_ALONE ||
-                 (watch->phase == WATCH_GROUPED && text_equal(watch->region, cause->region));
-    if (!stays || cause->is_hidden || cause->outlook == watch->outlook) {
-        watch->outlook_ms = now_ms;
-    }
-    /* An outlook that keeps changing is paged ever more seldom, unless a move is announced. */
-    uint64_t steady_ms = (uint64_t)INCIDENTS_OUTLOOK_MS << (cause->announces ? 0 : watch->repeats);
-    if (!stays) {
-        watch->outlook = cause->outlook;
-    } else if (cause->news > watch->news || now_ms - watch->outlook_ms >= steady_ms) {
-        watch->wakes = cause->wakes && cause->outlook != watch->outlook;
-        watch->repeats += watch->repeats < REPEATS_MAX;
-        watch->has_news = watch->is_due = true;
-        watch->news = cause->news > watch->news ? cause->news : watch->news;
-        watch->outlook = cause->outlook;
-        watch->outlook_ms = now_ms;
-        keep_line(watch, cause);
-    }
+    note_change(watch, cause, now_ms);
     if (watch->is_due) {
         return;
     }
@@ -244,7 +263,6 @@ struct crowd {
     const char *region;
     uint32_t grouped_count, waiting_count;
     uint64_t grouped_ms;                /* when the incident began; valid if grouped_count > 0 */
-    uint64_t woken_ms;                  /* the latest of its services */
     uint64_t first_due_ms, last_due_ms; /* of the services that wait */
 };
 
@@ -263,7 +281,6 @@ static struct crowd crowd_of(const struct incidents *incidents, const struct wat
         if (belongs_to_crowd(watch, &crowd) && watch->phase == WATCH_GROUPED) {
             crowd.grouped_count++;
             crowd.grouped_ms = watch->grouped_ms;
-            crowd.woken_ms = watch->woken_ms > crowd.woken_ms ? watch->woken_ms : crowd.woken_ms;
         } else if (belongs_to_crowd(watch, &crowd)) {
             crowd.waiting_count++;
             crowd.first_due_ms =
@@ -416,11 +433,31 @@ static void forget_ended_causes(struct incidents *incidents, uint64_t now_ms) {
     }
 }
 
+/* One wake serves all services of a region's incident. If it is too soon for another wake, the
+ * watch tries again in the next round. */
+static void wake_person(struct incidents *incidents, struct watch *watch) {
+    const struct crowd crowd = crowd_of(incidents, watch);
+    bool is_grouped = watch->phase == WATCH_GROUPED;
+    if (!pager_wake(incidents->pager, is_grouped ? &crowd.key : &watch->key, watch->leads)) {
+        return;
+    }
+    struct watch *other;
+    TAILQ_FOREACH(other, &incidents->watches, link) {
+        if (other == watch || (is_grouped && belongs_to_crowd(other, &crowd))) {
+            other->has_news = other->has_news || other->owes_wake;
+            other->owes_wake = false;
+        }
+    }
+}
+
 static void page_if_ready(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
     if (watch->phase == WATCH_WAITS) {
         assign_incident(incidents, watch, now_ms);
     } else if (watch->phase == WATCH_GROUPED) {
         split_off_if_few_remain(incidents, watch, now_ms);
+    }
+    if (watch->owes_wake) {
+        wake_person(incidents, watch);
     }
     if (watch->has_news && watch->phase == WATCH_GROUPED) {
         struct crowd crowd = crowd_of(incidents, watch);
@@ -436,19 +473,6 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
                                        : find_outage(incidents, watch->key.subject);
     if (outage != NULL) {
         outage->was_paged = true;
-    }
-}
-
-/* Ends the watch's incident, so that the next round begins it anew. PagerDuty wakes nobody for a
- * new text in an open incident. */
-static void wake_again(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
-    const struct crowd crowd = crowd_of(incidents, watch);
-    bool is_grouped = watch->phase == WATCH_GROUPED;
-    watch->wakes = false;
-    if (!is_grouped || crowd.woken_ms == 0 || now_ms - crowd.woken_ms >= WAKE_GAP_MS) {
-        pager_end(incidents->pager, is_grouped ? &crowd.key : &watch->key);
-        watch->woken_ms = now_ms;
-        watch->has_news = true;
     }
 }
 
@@ -499,13 +523,9 @@ void incidents_settle(struct incidents *incidents, uint64_t now_ms,
             page_if_ready(incidents, watch, now_ms);
         }
     }
-    TAILQ_FOREACH(watch, &incidents->watches, link) {
-        if (watch->wakes) {
-            wake_again(incidents, watch, now_ms);
-        }
-    }
     pager_each(incidents->pager, end_if_over, &ending);
     TAILQ_FOREACH(watch, &incidents->watches, link) {
+        watch->was_missed = !watch->is_noted;
         watch->is_noted = watch->is_due = false;
     }
 }

@@ -24,6 +24,7 @@
 /* Followers end an incident when they hear that the leader has none. If the leader begins it again
  * within this time, a follower's end may arrive last, so the beginning is sent once more. */
 #define ECHO_MS 10000
+#define WAKE_GAP_MS 120000
 
 static const char *const receiver_words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook"};
 
@@ -32,6 +33,7 @@ struct delivery {
     struct page *page;
     enum incident_receiver receiver;
     bool sending, sends_beginning;
+    bool owes_end;                    /* before the next beginning; see pager_wake */
     enum incident_known known_before; /* what the receiver knew before the current request */
     uint32_t sent_edition;
     uint64_t next_ms;
@@ -47,6 +49,7 @@ struct page {
     char detail[PAGER_DETAIL_SIZE];
     char *services;    /* NULL: none */
     uint64_t again_ms; /* when the beginning is sent again; 0: never */
+    uint64_t woken_ms; /* when pager_wake last succeeded; 0: never */
     uint64_t gone_ms;  /* since when the open incident has had no cause; 0: it has one */
     struct delivery deliveries[INCIDENT_RECEIVER_COUNT];
 };
@@ -181,8 +184,9 @@ static bool is_owed(const struct delivery *delivery) {
     if (address_of(&page->pager->receivers, delivery->receiver)[0] == '\0') {
         return false;
     }
-    return page->incident.holds ? page->edition != 0 && known != INCIDENT_TOLD
-                                : known != INCIDENT_UNTOLD;
+    return page->incident.holds
+               ? page->edition != 0 && (known != INCIDENT_TOLD || delivery->owes_end)
+               : known != INCIDENT_UNTOLD;
 }
 
 static const char *refusal_cause(long status) {
@@ -248,6 +252,7 @@ static void on_answer(void *context, const struct http_response *response) {
         *known = !delivery->sends_beginning                ? INCIDENT_UNTOLD
                  : delivery->sent_edition == page->edition ? INCIDENT_TOLD
                                                            : INCIDENT_MAYBE_TOLD;
+        delivery->owes_end = delivery->owes_end && delivery->sends_beginning;
         delivery->delay_ms = 0;
     }
     note_answer(delivery, response, result, unproven);
@@ -261,7 +266,7 @@ static void send_if_due(struct delivery *delivery, uint64_t now_ms) {
         pager->sending_count[receiver] == SENDING_MAX) {
         return;
     }
-    delivery->sends_beginning = page->incident.holds;
+    delivery->sends_beginning = page->incident.holds && !delivery->owes_end;
     delivery->sent_edition = page->edition;
     delivery->known_before = page->incident.known[receiver];
     delivery->sending = delivery_send(pager->http, "POST", address_of(&pager->receivers, receiver),
@@ -397,6 +402,20 @@ void pager_begin_again(struct pager *pager, const struct incident_key *key, cons
         page->incident.holds = false; /* makes pager_begin take the new text; no end is sent */
         pager_begin(pager, key, detail, services);
     }
+}
+
+bool pager_wake(struct pager *pager, const struct incident_key *key, bool sends_end) {
+    struct page *page = find_page(pager, key);
+    uint64_t now_ms = now_of(pager);
+    if (page == NULL || (page->woken_ms != 0 && now_ms - page->woken_ms < WAKE_GAP_MS)) {
+        return false;
+    }
+    page->woken_ms = now_ms;
+    page->again_ms = sends_end ? page->again_ms : now_ms + INHERITED_AGAIN_MS;
+    for (size_t r = 0; sends_end && r < INCIDENT_RECEIVER_COUNT; r++) {
+        page->deliveries[r].owes_end = page->incident.known[r] != INCIDENT_UNTOLD;
+    }
+    return true;
 }
 
 uint64_t pager_note_gone(struct pager *pager, const struct incident_key *key, uint64_t now_ms) {

@@ -44,6 +44,7 @@ enum {
     OUTLOOK_ANY_MOMENT,
     OUTLOOK_AFTER_HOLD,
     OUTLOOK_AFTER_VOTES,
+    OUTLOOK_HELD, /* by a person, without an end */
     OUTLOOK_COUNTDOWN
 };
 
@@ -115,8 +116,11 @@ static uint32_t say_later_move(const struct facts *facts, const struct outage *o
     struct held_move held;
     char at[CLOCK_TEXT_SIZE];
     if (!held_move_find(facts, outage->service, &held) || held.is_open ||
-        held.end_ms == UINT64_MAX || move_needs_person(&facts->state->services[outage->service])) {
+        move_needs_person(&facts->state->services[outage->service])) {
         return OUTLOOK_STAYS;
+    }
+    if (held.end_ms == UINT64_MAX) {
+        return OUTLOOK_HELD;
     }
     if (!outage->of_errors && outage->votes.down < outage->votes.need) {
         return OUTLOOK_AFTER_VOTES;
@@ -140,6 +144,7 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
      * still running, because the set may yet elect a primary by itself. */
     bool is_early = outage->stage == OUTAGE_CONFIRMING;
     if (!is_early && say_lost_majority(facts, outage, concern, details)) {
+        concern->needs_action = outage->stage == OUTAGE_BLOCKED;
         return;
     }
     bool moves = outage_find_way_out(facts, outage, concern->command);
@@ -152,7 +157,7 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
     }
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
     static const char *const until[] = {"", " now, but can at any moment", " yet",
-                                        " until more regions vote"};
+                                        " until more regions vote", ""};
     concern->outlook = say_later_move(facts, outage, details);
     concern->needs_action =
         outage->stage == OUTAGE_BLOCKED &&

@@ -508,7 +508,11 @@ static json_t *choices_of(const struct story *story) {
         document_offer(choices, "", command);
         return choices;
     }
-    bool wants_move = s->suspect.open || story->is_down;
+    /* Errors make single nodes see the region down now and then. That calls for no failover. */
+    bool only_has_errors = story->outage.up_nodes != 0 &&
+                           votes_verdict(&story->outage.votes) != OPINION_DOWN &&
+                           errors_are_seen(state, story->service, s->active);
+    bool wants_move = s->suspect.open || (story->is_down && !only_has_errors);
     if (story->asked == NULL &&
         document_append_choices_after_force(story->facts, story->service, choices)) {
         return choices;

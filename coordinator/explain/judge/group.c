@@ -7,6 +7,10 @@
 
 #include "base/text.h"
 #include "core/move.h"
+#include "explain/words.h"
+
+/* For this long, a new confirm window may be missing from this node's last report. */
+#define WINDOW_UNREPORTED_MS 2000
 
 const struct policy_input *facts_policy_input(const struct facts *facts,
                                               struct policy_input *own_input) {
@@ -108,9 +112,11 @@ uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service) {
     if (own == NULL) {
         return UINT64_MAX;
     }
-    /* A window that is missing from the last report has opened since that report. */
-    const struct report_window *window = &own->windows[service];
-    return window->suspect_index == state->services[service].suspect.index ? window->age_ms : 0;
+    const struct suspect *suspect = &state->services[service].suspect;
+    if (own->windows[service].suspect_index == suspect->index) {
+        return own->windows[service].age_ms;
+    }
+    return is_recent(facts, suspect->since_wall_ms, WINDOW_UNREPORTED_MS) ? 0 : UINT64_MAX;
 }
 
 bool service_is_shown_moving(const struct service *service) {

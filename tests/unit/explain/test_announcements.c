@@ -254,6 +254,13 @@ TEST(test_the_end_of_a_veto_opens_no_second_countdown, SHOWN) {
     assert_int_equal(found.page_after_ms, UINT32_MAX);
 }
 
+TEST(test_a_persons_own_pause_is_no_call_to_act, SHOWN) {
+    hold(OVERRIDE_PAUSE, "", 0);
+    pass(east_down, 60);
+    expect_page(ALARM_BLOCKED, "nocturnal does not move by itself: ");
+    assert_false(found.needs_action);
+}
+
 TEST(test_a_held_move_says_when_it_follows, SHOWN) {
     hold(OVERRIDE_PAUSE, "", 10 * MINUTE);
     pass(east_down, 60);

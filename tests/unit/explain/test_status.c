@@ -237,8 +237,11 @@ TEST(test_service, SHOWN) {
     expect_number("suspect.confirming_ms", 12000);
     expect_text("sentence",
                 "The service moves to us-west-2 in 18s. A veto must come before 22:13:54 UTC.");
-    /* Its first page may be written before its first report about the window. */
+    /* Without a report about the window, it knows the age only of a window that has just opened. */
     group.reports[2]->windows[0] = (struct report_window){0};
+    show_service(document_service, 2);
+    expect_null("suspect.confirming_ms");
+    group_service(&group)->suspect.since_wall_ms = group.wall_ms;
     show_service(document_service, 2);
     expect_number("suspect.confirming_ms", 0);
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 60000), CORE_OK);

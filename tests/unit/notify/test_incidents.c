@@ -387,31 +387,87 @@ TEST(a_page_is_sent_again_when_its_outlook_stays_changed, set_up, tear_down) {
     assert_got("");
 }
 
+static void ask_for_action(struct incident_cause *cause) {
+    cause->outlook++;
+    cause->wakes = cause->leads = true;
+    cause->line = "needs you";
+    cause->statement_length = strlen(cause->line);
+}
+
 TEST(an_outlook_that_needs_action_wakes_the_person_again, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_ERRORS, "shop");
     pass(10000);
     assert_got("+errors/shop ");
-    cause->outlook = 1;
-    cause->wakes = true;
-    pass(60000);
+    for (int change = 0; change < 6; change++) { /* they delay ordinary changes by minutes */
+        cause->outlook++;
+        pass(400000);
+        assert_got("+errors/shop ");
+    }
+    ask_for_action(cause);
+    pass(25000);
     assert_got("-errors/shop +errors/shop ");
 }
 
-TEST(a_regions_incident_wakes_the_person_once_for_services_that_need_action, set_up, tear_down) {
-    add_many(ALARM_BLOCKED, 1, 6);
+TEST(a_wake_outlasts_a_receiver_that_is_down, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_ERRORS, "shop");
     pass(10000);
-    assert_got("+blocked/region:" EAST " ");
-    scene.causes[0].outlook = 1;
-    for (size_t i = 3; i < 6; i++) {
-        scene.causes[i].outlook = 1;
-        scene.causes[i].wakes = true;
-        scene.causes[i].line = "needs you";
-        scene.causes[i].statement_length = strlen("needs you");
-        pass(INCIDENTS_OUTLOOK_MS + 4 * LOOK_MS);
-        assert_got(i == 3 ? "-blocked/region:" EAST " +blocked/region:" EAST " "
-                          : "+blocked/region:" EAST " ");
-        assert_non_null(strstr(last_text("summary"), "6 services: needs you"));
+    assert_got("+errors/shop ");
+    scene.answer = (struct http_response){.error.code = ERROR_UNAVAILABLE};
+    ask_for_action(cause);
+    pass(INCIDENTS_OUTLOOK_MS + 4 * LOOK_MS);
+    scene.answer = (struct http_response){.sent = true, .status = 202};
+    pass(5000);
+    assert_got("-errors/shop +errors/shop ");
+}
+
+/* The leader may die between the end and the new beginning. */
+TEST(a_follower_ends_nothing_to_wake_and_repeats_its_page, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_ERRORS, "shop");
+    pass(10000);
+    assert_got("+errors/shop ");
+    ask_for_action(cause);
+    cause->leads = false;
+    pass(60000);
+    assert_got("+errors/shop +errors/shop ");
+}
+
+#define BLOCKED_EAST "blocked/region:" EAST " "
+
+TEST(a_regions_incident_wakes_the_person_at_most_every_two_minutes, set_up, tear_down) {
+    add_many(ALARM_BLOCKED, 1, 8);
+    pass(10000);
+    assert_got("+" BLOCKED_EAST);
+    scene.causes[0].outlook++;
+    ask_for_action(&scene.causes[7]);
+    pass(INCIDENTS_OUTLOOK_MS);
+    scene.cause_count--; /* somebody has moved that service */
+    pass(LOOK_MS);
+    assert_got("-" BLOCKED_EAST "+" BLOCKED_EAST);
+    pass(30000);
+    scene.got[0] = '\0';
+    ask_for_action(&scene.causes[4]);
+    ask_for_action(&scene.causes[5]);
+    pass(60000);
+    assert_got("+" BLOCKED_EAST);
+    pass(35000);
+    assert_got("-" BLOCKED_EAST "+" BLOCKED_EAST);
+    assert_non_null(strstr(last_text("summary"), "7 services: needs you"));
+    pass(600000);
+    assert_null(strstr(scene.got, "-" BLOCKED_EAST));
+}
+
+TEST(a_regions_countdown_that_begins_anew_is_paged_again, set_up, tear_down) {
+    add_many(ALARM_SUSPECT, 1, 8);
+    for (size_t i = 0; i < 8; i++) {
+        scene.causes[i].announces = true;
     }
+    pass(10000);
+    assert_got("+suspect/region:" EAST " ");
+    scene.cause_count = 0;
+    pass(2 * LOOK_MS);
+    scene.cause_count = 8;
+    pass(20000);
+    assert_got("+suspect/region:" EAST " ");
 }
 
 TEST(a_request_for_approval_is_not_paged_after_its_answer, set_up, tear_down) {

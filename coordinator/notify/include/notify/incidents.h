@@ -42,11 +42,10 @@ struct incident_cause {
     bool announces; /* as in struct concern */
     uint64_t moves_wall_ms; /* likewise */
     uint32_t outlook;       /* likewise */
-    /* A change to this outlook ends the incident and begins it anew. Only the leader sets this, or
-     * each node would wake the person. */
-    bool wakes;
-    bool is_hidden; /* another alarm's page tells of changes of the outlook */
-    bool url_works; /* the service's `public_url` works, although its checks fail */
+    bool wakes;             /* a person must act, so a change to this outlook calls pager_wake */
+    bool leads;             /* this node is the leader */
+    bool is_hidden;         /* another alarm's page tells of changes of the outlook */
+    bool url_works;         /* the service's `public_url` works, although its checks fail */
     const char *line;
     size_t statement_length; /* of the part of `line` before its command */
 };
