@@ -1,7 +1,7 @@
 """For `REAL=1 make demo`: real MongoDB servers and Kubernetes control planes, in place of the test world's.
 
 Each class has the methods of its namesake in simulated.py. The members are 70 ms apart, and the application
-writes over 200 times a second. deploy/bootstrap/servers says where the programs are.
+writes about 80 times a second. deploy/bootstrap/servers says where the programs are.
 """
 
 import secrets
@@ -105,14 +105,15 @@ class ReplicaSet:
 
 
 class Writer:
-    """The application: over 200 writes a second, two thirds of them with `w: 1`."""
+    """The application: about 80 writes a second, two thirds of them with `w: 1`. The tests' full load, five
+    mongod and two control planes together leave two slow cores no time to answer Noctua."""
 
     def __init__(self, replica_set, _):
         self.uri = replica_set.uri
         self.load = None
 
     def start(self):
-        self.load = load.Load(self.uri)
+        self.load = load.Load(self.uri, share=1 / 3)
         self.load.wait_for_more(60)
         time.sleep(2)  # until all its threads have logged in
 

@@ -26,9 +26,10 @@ class Write(NamedTuple):
 
 
 class Load:
-    """Writes from now until `end`. Each write has a name of its own, and is sent once."""
+    """Writes from now until `end`. Each write has a name of its own, and is sent once. `share` is the part of
+    WRITERS' threads that run."""
 
-    def __init__(self, uri, **options):
+    def __init__(self, uri, share=1, **options):
         self.client = pymongo.MongoClient(uri, serverSelectionTimeoutMS=2000, connectTimeoutMS=2000,
                                           socketTimeoutMS=4000, retryWrites=False, **options)
         self.name = next(COLLECTIONS)
@@ -36,8 +37,8 @@ class Load:
         self.begun = time.monotonic()
         self.numbers = itertools.count()
         self.over = threading.Event()
-        self.threads = [threading.Thread(target=self.run, args=(concern, period_s, i / count), daemon=True)
-                        for concern, (count, period_s) in WRITERS.items() for i in range(count)]
+        self.threads = [threading.Thread(target=self.run, args=(concern, period_s, i / count / share), daemon=True)
+                        for concern, (count, period_s) in WRITERS.items() for i in range(int(count * share))]
         for thread in self.threads:
             thread.start()
 

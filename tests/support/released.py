@@ -1,8 +1,12 @@
 """The daemons of releases, built from git's history: tests of upgrades start from them."""
 
 import fcntl
+import hashlib
+import os
 import shutil
 import subprocess
+import tempfile
+from pathlib import Path
 
 import noctua
 import pytest
@@ -12,6 +16,7 @@ ALL = sorted((d for d in (noctua.ROOT / "tests" / "released").glob("[0-9]*")
               if int(d.suffix[1:]) < noctua.FEATURE_LEVEL),
              key=lambda d: [int(n) for n in d.name.split(".")])
 FIRST, LAST = ALL[0], ALL[-1]
+CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "noctua" / "released"
 
 
 def commit_of(release):
@@ -35,17 +40,28 @@ def chart(directory):
 
 
 def noctuad(release=LAST):
-    """Built once, into build/released."""
+    """Built once, into a cache that all clones share."""
     commit = commit_of(release)
-    directory = noctua.ROOT / "build" / "released" / release.name
-    program = directory / "build" / "coordinator" / "main" / "noctuad"
-    directory.parent.mkdir(parents=True, exist_ok=True)
-    with open(directory.parent / f"{release.name}.lock", "w", encoding="ascii") as lock:
+    recipe = [noctua.ROOT / "deploy" / "bootstrap" / "raft", Path(__file__), Path("/etc/os-release")]
+    digest = hashlib.sha256(b"".join(path.read_bytes() for path in recipe)).hexdigest()
+    kept = CACHE / f"{commit[:12]}-{digest[:12]}"
+    program = noctua.ROOT / "build" / "released" / release.name / "noctuad"
+    for folder in (CACHE, program.parent):
+        folder.mkdir(parents=True, exist_ok=True)
+    with open(CACHE / f"{release.name}.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
+        if not kept.exists():
+            with tempfile.TemporaryDirectory(dir=program.parent) as directory:
+                build(commit, Path(directory))
+                copy_whole(Path(directory) / "build" / "coordinator" / "main" / "noctuad", kept)
         if not program.exists():
-            shutil.rmtree(directory, ignore_errors=True)
-            build(commit, directory)
+            copy_whole(kept, program)
     return program
+
+
+def copy_whole(source, target):
+    """An interrupted run leaves no part of a program under its name."""
+    Path(shutil.copy(source, f"{target}.new")).rename(target)
 
 
 def build(commit, directory):

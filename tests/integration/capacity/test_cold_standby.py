@@ -55,6 +55,9 @@ def test_users_leave_a_dead_region_in_the_end(tmp_path):
                           "`ready` fails, since the standby would stay empty")
         group.world.kubernetes("us-west-2", denied="")
         group.world.region("us-east-1", "refuse")
+        noctua.wait_until(lambda: group.execution()["kind"] == "failover", 30, "the move begins")
+        # Otherwise Noctua tries the old region, which is now a cold standby too, a moment after the move.
+        group.ctl("maintenance", "us-east-1", "--reason", "INC-1")
         group.wait_for_active("us-west-2", 40)
         noctua.wait_until(lambda: "took over as a cold standby" in group.ctl("status", check=False).stdout, 10,
                           "people are told")
