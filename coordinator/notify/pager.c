@@ -25,6 +25,7 @@
  * within this time, a follower's end may arrive last, so the beginning is sent once more. */
 #define ECHO_MS 10000
 #define WAKE_GAP_MS 120000
+#define WAKE_TRIES 2
 
 static const char *const receiver_words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook"};
 
@@ -33,7 +34,10 @@ struct delivery {
     struct page *page;
     enum incident_receiver receiver;
     bool sending, sends_beginning;
-    bool owes_end;                    /* before the next beginning; see pager_wake */
+    /* How often the end of a wake (see pager_wake) may still be tried. The new text never waits for
+     * a retry, so the request after a failed end is a beginning. */
+    uint32_t wake_tries;
+    bool has_end_failed;
     enum incident_known known_before; /* what the receiver knew before the current request */
     uint32_t sent_edition;
     uint64_t next_ms;
@@ -185,7 +189,7 @@ static bool is_owed(const struct delivery *delivery) {
         return false;
     }
     return page->incident.holds
-               ? page->edition != 0 && (known != INCIDENT_TOLD || delivery->owes_end)
+               ? page->edition != 0 && (known != INCIDENT_TOLD || delivery->wake_tries > 0)
                : known != INCIDENT_UNTOLD;
 }
 
@@ -248,11 +252,16 @@ static void on_answer(void *context, const struct http_response *response) {
                                                                                : INCIDENT_UNTOLD;
         delivery->delay_ms = delivery_longer_ms(delivery->delay_ms, response);
         delivery->next_ms = now_of(page->pager) + delivery->delay_ms;
+        if (!delivery->sends_beginning && delivery->wake_tries > 0) {
+            delivery->wake_tries--;
+            delivery->has_end_failed = true;
+        }
     } else {
         *known = !delivery->sends_beginning                ? INCIDENT_UNTOLD
                  : delivery->sent_edition == page->edition ? INCIDENT_TOLD
                                                            : INCIDENT_MAYBE_TOLD;
-        delivery->owes_end = delivery->owes_end && delivery->sends_beginning;
+        delivery->wake_tries = delivery->sends_beginning ? delivery->wake_tries : 0;
+        delivery->has_end_failed = false;
         delivery->delay_ms = 0;
     }
     note_answer(delivery, response, result, unproven);
@@ -266,7 +275,8 @@ static void send_if_due(struct delivery *delivery, uint64_t now_ms) {
         pager->sending_count[receiver] == SENDING_MAX) {
         return;
     }
-    delivery->sends_beginning = page->incident.holds && !delivery->owes_end;
+    delivery->sends_beginning =
+        page->incident.holds && (delivery->wake_tries == 0 || delivery->has_end_failed);
     delivery->sent_edition = page->edition;
     delivery->known_before = page->incident.known[receiver];
     delivery->sending = delivery_send(pager->http, "POST", address_of(&pager->receivers, receiver),
@@ -413,7 +423,8 @@ bool pager_wake(struct pager *pager, const struct incident_key *key, bool sends_
     page->woken_ms = now_ms;
     page->again_ms = sends_end ? page->again_ms : now_ms + INHERITED_AGAIN_MS;
     for (size_t r = 0; sends_end && r < INCIDENT_RECEIVER_COUNT; r++) {
-        page->deliveries[r].owes_end = page->incident.known[r] != INCIDENT_UNTOLD;
+        page->deliveries[r].wake_tries =
+            page->incident.known[r] == INCIDENT_UNTOLD ? 0 : WAKE_TRIES;
     }
     return true;
 }

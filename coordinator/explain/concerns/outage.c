@@ -13,6 +13,7 @@
 #include "core/move.h"
 #include "core/pace.h"
 #include "core/standing.h"
+#include "core/steady.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
 #include "explain/countdown.h"
@@ -35,7 +36,7 @@
 #define DECISION_MS 5000
 /* How long the first page of an outage waits to learn whether `public_url` works. */
 #define URL_KNOWN_MS 4000
-/* The page about a countdown waits for at most `confirm` divided by this number. */
+/* The page about a countdown waits for at most its confirm window divided by this number. */
 #define COUNTDOWN_PAGE_DIVISOR 4
 
 /* The values of concern->outlook. A countdown adds its destination and its kind to the last. */
@@ -312,12 +313,14 @@ bool concern_approval(const struct facts *facts, uint32_t service, struct concer
 static uint32_t find_suspect_delay_ms(const struct facts *facts, const struct outage *outage) {
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[outage->service];
-    uint32_t most_ms = (uint32_t)(spec->policy.confirm_ms / COUNTDOWN_PAGE_DIVISOR);
+    uint32_t most_ms =
+        (uint32_t)(steady_confirm_ms(state, outage->service) / COUNTDOWN_PAGE_DIVISOR);
     if (outage->of_errors || standing_of(state, outage->service, outage->region) == STANDING_DEAD) {
         return 0;
     }
     /* In a region with errors, several probes often fail in a row by chance. Each time, a window
-     * opens for a few seconds. The alarm `errors` already pages about that region. */
+     * opens for a few seconds. The alarm `errors` already pages about that region. If this keeps
+     * happening, the windows get longer, and so does the delay. */
     if (errors_are_seen(state, outage->service, outage->region)) {
         return most_ms;
     }

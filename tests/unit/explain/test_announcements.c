@@ -4,6 +4,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "core/steady.h"
 #include "explain/concerns.h"
 #include "move_scene.h"
 
@@ -64,6 +65,17 @@ TEST(test_a_death_after_errors_is_announced, SHOWN) {
     let_east_die(0);
     expect_page(ALARM_SUSPECT, VETO);
     assert_int_equal(found.page_after_ms, 7500);
+}
+
+TEST(test_a_region_that_often_looks_down_by_chance_pages_only_its_death, SHOWN) {
+    give_east_errors(ERRORS_MANY);
+    for (int i = 0; i < FLAP_MAX; i++) {
+        pass(east_down, 10);
+        pass(east_sick, 10);
+    }
+    pass(east_down, 10);
+    expect_page(ALARM_SUSPECT, VETO);
+    assert_int_equal(found.page_after_ms, 30000);
 }
 
 TEST(test_the_end_of_each_override_is_announced, SHOWN) {

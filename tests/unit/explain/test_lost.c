@@ -6,6 +6,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "explain/concerns.h"
 #include "explain/operation.h"
 #include "explain/ready.h"
 #include "explain/set_choices.h"
@@ -501,6 +502,21 @@ TEST(test_one_line_for_a_page, SHOWN_WITH_SET) {
                                    "nocturnal");
     spec_of_set()->used = false;
     assert_string_equal(page(256), "none");
+}
+
+static void note_need_of_action(void *context, const struct concern *found) {
+    *(bool *)context = found->needs_action && strstr(found->page, "has no majority") != NULL;
+}
+
+TEST(test_a_lost_majority_is_a_call_to_act, SHOWN_WITH_SET) {
+    struct facts facts;
+    bool needs_action = false;
+    lose();
+    (void)group_run(&group, EVERYBODY, east_down, 40, 1000, NULL);
+    tell();
+    scene_facts(&group, LEADER_PLACE, &facts);
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_BLOCKED), note_need_of_action, &needs_action);
+    assert_true(needs_action);
 }
 
 /* --- afterwards --- */

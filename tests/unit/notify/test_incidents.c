@@ -24,9 +24,11 @@ static struct scene {
     size_t cause_count;
     bool can_tell;
     struct http_response answer; /* to every request */
+    bool fails_ends;             /* ... but an end gets status 503 */
     struct {
         http_response_cb on_response;
         void *context;
+        bool begins;
     } calls[CAUSE_MAX];
     size_t call_count;
     char got[4096]; /* "+down/shop -down/shop " */
@@ -54,6 +56,7 @@ void http_client_send(struct http_client *http, const struct http_request *reque
     }
     json_decref(begins ? scene.last : body);
     scene.last = begins ? body : scene.last;
+    scene.calls[scene.call_count].begins = begins;
     scene.calls[scene.call_count].on_response = on_response;
     scene.calls[scene.call_count++].context = context;
 }
@@ -91,7 +94,9 @@ static void pass(uint64_t ms) {
         incidents_settle(&scene.incidents, scene.now_ms, is_over, NULL);
         pager_send(scene.pager);
         for (size_t i = 0; i < scene.call_count; i++) {
-            scene.calls[i].on_response(scene.calls[i].context, &scene.answer);
+            static const struct http_response failure = {.sent = true, .status = 503};
+            bool fails = scene.fails_ends && !scene.calls[i].begins;
+            scene.calls[i].on_response(scene.calls[i].context, fails ? &failure : &scene.answer);
         }
         scene.call_count = 0;
     }
@@ -417,7 +422,18 @@ TEST(a_wake_outlasts_a_receiver_that_is_down, set_up, tear_down) {
     pass(INCIDENTS_OUTLOOK_MS + 4 * LOOK_MS);
     scene.answer = (struct http_response){.sent = true, .status = 202};
     pass(5000);
-    assert_got("-errors/shop +errors/shop ");
+    assert_got("+errors/shop -errors/shop +errors/shop ");
+}
+
+TEST(a_receiver_that_fails_every_end_gets_the_new_text, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_ERRORS, "shop");
+    pass(10000);
+    assert_got("+errors/shop ");
+    scene.fails_ends = true;
+    ask_for_action(cause);
+    pass(60000);
+    assert_got("-errors/shop +errors/shop -errors/shop +errors/shop ");
+    assert_non_null(strstr(last_text("summary"), "needs you"));
 }
 
 /* The leader may die between the end and the new beginning. */
