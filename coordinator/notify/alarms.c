@@ -104,8 +104,8 @@ static void note_concern(void *context, const struct concern *concern) {
         .news = concern->news,
         .announces = concern->announces,
         .moves_wall_ms = concern->moves_wall_ms,
-        .outlook = concern->outlook << 1 | concern->needs_action,
-        .wakes = concern->needs_action,
+        .outlook = concern->outlook,
+        .wakes = concern->needs_action && !concern->hidden,
         .leads = round->facts->leads,
         .is_hidden = concern->hidden,
         .url_works = of_service && has_quorum(round->facts) &&

@@ -14,7 +14,7 @@
 #define OUTAGE_GAP_MS 10000 /* an outage ends after this long without a cause */
 #define JUST_STARTED_MS 20000
 #define REPEATS_MAX 6      /* so a changed outlook is paged within about five minutes */
-#define WAKE_REPEATS_MAX 2 /* ... and a call to act within 20 s */
+#define CALL_REPEATS_MAX 2 /* ... and a changed call to act within 20 s */
 #define REPEATS_FORGOTTEN_MS 600000
 /* The limits for the parts of a region's page; the field `services` has all names. */
 #define EXAMPLE_MAX_BYTES 300
@@ -45,17 +45,18 @@ struct watch {
     enum watch_phase phase;
     char region[NAME_SIZE];
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
-    bool is_crowded, announces, url_works, leads;
-    bool owes_wake;  /* the incident must end and begin anew, because a person must now act */
+    bool is_crowded, announces, url_works, wakes, leads;
     bool was_missed; /* no cause was noted in the last round */
-    bool told_once;  /* as in the cause that was noted last */
+    bool was_woken; /* the last round has sent the page for a wake, with the outlook of that time */
+    bool told_once; /* as in the cause that was noted last */
     /* This alarm is the only page of an outage that a person has decided about. */
     bool is_only_page;
-    bool has_news;       /* in this round, a cause has a higher `news` than was paged */
-    uint64_t news;       /* the highest `news` of a cause that was paged */
-    uint32_t repeats;    /* of the page, up to REPEATS_MAX */
-    uint32_t outlook;    /* that was paged */
-    uint64_t outlook_ms; /* when the cause last had that outlook */
+    bool has_news;             /* the page is to be sent again */
+    uint64_t news;             /* the highest `news` of a cause that was paged */
+    uint32_t repeats;          /* of the page, up to REPEATS_MAX */
+    uint32_t outlook;          /* that was paged */
+    char command[ADVICE_SIZE]; /* likewise */
+    uint64_t outlook_ms;       /* when the cause last had that outlook and that command */
     uint64_t moves_wall_ms;
     uint64_t since_ms;    /* since when the cause has held */
     uint64_t noted_ms;    /* when the cause last held */
@@ -177,6 +178,8 @@ static bool is_silenced(const struct incidents *incidents, const struct outage_m
 static void keep_line(struct watch *watch, const struct incident_cause *cause) {
     watch->announces = cause->announces;
     watch->url_works = cause->url_works;
+    watch->wakes = cause->wakes;
+    watch->leads = cause->leads;
     watch->moves_wall_ms = cause->moves_wall_ms;
     watch->statement_length = cause->statement_length;
     (void)snprintf(watch->line, sizeof watch->line, "%s", cause->line);
@@ -185,7 +188,7 @@ static void keep_line(struct watch *watch, const struct incident_cause *cause) {
 /* Returns for how long the cause's outlook must differ before the page is repeated. An outlook that
  * keeps changing is paged ever more seldom, unless a move is announced. */
 static uint64_t steady_ms(const struct watch *watch, const struct incident_cause *cause) {
-    uint32_t most = cause->announces ? 0 : cause->wakes ? WAKE_REPEATS_MAX : REPEATS_MAX;
+    uint32_t most = cause->announces ? 0 : cause->wakes ? CALL_REPEATS_MAX : REPEATS_MAX;
     return (uint64_t)INCIDENTS_OUTLOOK_MS << (watch->repeats < most ? watch->repeats : most);
 }
 
@@ -195,23 +198,25 @@ static void note_change(struct watch *watch, const struct incident_cause *cause,
                  (watch->phase == WATCH_GROUPED && text_equal(watch->region, cause->region));
     /* After a gap, a countdown has a new deadline. */
     bool counts_anew = watch->was_missed && cause->announces;
-    watch->leads = cause->leads;
-    watch->owes_wake = watch->owes_wake && stays && cause->wakes;
+    char command[ADVICE_SIZE];
+    (void)snprintf(command, sizeof command, "%s", cause->line + cause->statement_length);
     watch->repeats = now_ms - watch->repeated_ms < REPEATS_FORGOTTEN_MS ? watch->repeats : 0;
-    if (!stays || cause->is_hidden || cause->outlook == watch->outlook) {
+    if (!stays || cause->is_hidden ||
+        (cause->outlook == watch->outlook && text_equal(command, watch->command))) {
         watch->outlook_ms = now_ms;
     }
-    if (!stays) {
-        watch->outlook = cause->outlook;
-    } else if (cause->news > watch->news || counts_anew ||
-               now_ms - watch->outlook_ms >= steady_ms(watch, cause)) {
-        watch->owes_wake = watch->owes_wake || (cause->wakes && cause->outlook != watch->outlook);
+    bool is_repeated = stays && (cause->news > watch->news || counts_anew ||
+                                 now_ms - watch->outlook_ms >= steady_ms(watch, cause));
+    if (is_repeated) {
         watch->repeats += watch->repeats < REPEATS_MAX;
         watch->has_news = watch->is_due = true;
         watch->news = cause->news > watch->news ? cause->news : watch->news;
-        watch->outlook = cause->outlook;
         watch->outlook_ms = watch->repeated_ms = now_ms;
         keep_line(watch, cause);
+    }
+    if (!stays || is_repeated || watch->was_woken) {
+        watch->outlook = cause->outlook;
+        (void)TEXT_COPY(watch->command, command);
     }
 }
 
@@ -293,13 +298,17 @@ static struct crowd crowd_of(const struct incidents *incidents, const struct wat
 }
 
 /* Whether `a` is a better example in its region's page than `b`. The move that comes first sets the
- * reader's deadline. Otherwise a service whose users are served must not speak for the others. */
+ * reader's deadline. Next comes a service for which the reader must act. Otherwise a service whose
+ * users are served must not speak for the others. */
 static bool is_better_example(const struct watch *a, const struct watch *b) {
     if (a->announces != b->announces) {
         return a->announces;
     }
     if (a->announces && a->moves_wall_ms / 1000 != b->moves_wall_ms / 1000) {
         return a->moves_wall_ms < b->moves_wall_ms;
+    }
+    if (a->wakes != b->wakes) {
+        return a->wakes;
     }
     return a->url_works != b->url_works ? b->url_works : a->has_news && !b->has_news;
 }
@@ -433,21 +442,14 @@ static void forget_ended_causes(struct incidents *incidents, uint64_t now_ms) {
     }
 }
 
-/* One wake serves all services of a region's incident. If it is too soon for another wake, the
- * watch tries again in the next round. */
-static void wake_person(struct incidents *incidents, struct watch *watch) {
-    const struct crowd crowd = crowd_of(incidents, watch);
-    bool is_grouped = watch->phase == WATCH_GROUPED;
-    if (!pager_wake(incidents->pager, is_grouped ? &crowd.key : &watch->key, watch->leads)) {
-        return;
+/* Returns true if the page must now be sent with its present text. */
+static bool note_call_to_act(const struct incidents *incidents, const struct watch *watch) {
+    if (!watch->wakes || watch->phase == WATCH_WAITS) {
+        return false;
     }
-    struct watch *other;
-    TAILQ_FOREACH(other, &incidents->watches, link) {
-        if (other == watch || (is_grouped && belongs_to_crowd(other, &crowd))) {
-            other->has_news = other->has_news || other->owes_wake;
-            other->owes_wake = false;
-        }
-    }
+    struct incident_key key =
+        watch->phase == WATCH_GROUPED ? crowd_of(incidents, watch).key : watch->key;
+    return pager_note_call(incidents->pager, &key, watch->leads);
 }
 
 static void page_if_ready(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
@@ -456,9 +458,8 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
     } else if (watch->phase == WATCH_GROUPED) {
         split_off_if_few_remain(incidents, watch, now_ms);
     }
-    if (watch->owes_wake) {
-        wake_person(incidents, watch);
-    }
+    watch->was_woken = note_call_to_act(incidents, watch);
+    watch->has_news = watch->has_news || watch->was_woken;
     if (watch->has_news && watch->phase == WATCH_GROUPED) {
         struct crowd crowd = crowd_of(incidents, watch);
         begin_region_incident(incidents, &crowd, now_ms);

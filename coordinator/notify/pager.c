@@ -24,7 +24,11 @@
 /* Followers end an incident when they hear that the leader has none. If the leader begins it again
  * within this time, a follower's end may arrive last, so the beginning is sent once more. */
 #define ECHO_MS 10000
-#define WAKE_GAP_MS 120000
+/* The times of pager_note_call. A call to act... */
+#define CALL_NEW_MS 120000  /* is new after this long without one */
+#define CALL_GAP_MS 2000    /* counts as unbroken through a gap of this length */
+#define CALL_STEADY_MS 4000 /* wakes the person after this long */
+#define CALL_LEFT_MS 10000  /* counts, on a follower, as sent by the leader after this long */
 #define WAKE_TRIES 2
 
 static const char *const receiver_words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook"};
@@ -34,8 +38,8 @@ struct delivery {
     struct page *page;
     enum incident_receiver receiver;
     bool sending, sends_beginning;
-    /* How often the end of a wake (see pager_wake) may still be tried. The new text never waits for
-     * a retry, so the request after a failed end is a beginning. */
+    /* How often the end of a wake (see pager_note_call) may still be tried. The new text must
+     * arrive even if no end succeeds, so the request after a failed end is a beginning. */
     uint32_t wake_tries;
     bool has_end_failed;
     enum incident_known known_before; /* what the receiver knew before the current request */
@@ -45,15 +49,24 @@ struct delivery {
     struct pager_answer answer;
 };
 
+/* What this node has done about an incident's call to act. */
+enum call {
+    CALL_OWED, /* nobody has been woken for it */
+    CALL_LEFT, /* another node led. It may have died between the wake's end and its beginning */
+    CALL_SENT,
+};
+
 struct page {
     TAILQ_ENTRY(page) link;
     struct pager *pager;
     struct incident incident;
     uint32_t edition; /* counts changes of the two texts below; 0: inherited, without texts */
     char detail[PAGER_DETAIL_SIZE];
-    char *services;    /* NULL: none */
-    uint64_t again_ms; /* when the beginning is sent again; 0: never */
-    uint64_t woken_ms; /* when pager_wake last succeeded; 0: never */
+    char *services;                  /* NULL: none */
+    uint64_t again_ms;               /* when the beginning is sent again; 0: never */
+    uint64_t call_since_ms, call_ms; /* the start and the last round of a call to act; 0: none */
+    enum call call;
+    uint64_t begun_ms; /* when this process first had the incident's text */
     uint64_t gone_ms;  /* since when the open incident has had no cause; 0: it has one */
     struct delivery deliveries[INCIDENT_RECEIVER_COUNT];
 };
@@ -374,6 +387,7 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     if (was_begun && page->incident.holds && is_same && page->gone_ms == 0) {
         return;
     }
+    page->begun_ms = was_begun ? page->begun_ms : now_of(pager);
     page->gone_ms = 0;
     for (size_t r = 0; was_begun && r < INCIDENT_RECEIVER_COUNT; r++) {
         tell_again(&page->deliveries[r]);
@@ -414,18 +428,30 @@ void pager_begin_again(struct pager *pager, const struct incident_key *key, cons
     }
 }
 
-bool pager_wake(struct pager *pager, const struct incident_key *key, bool sends_end) {
+bool pager_note_call(struct pager *pager, const struct incident_key *key, bool leads) {
     struct page *page = find_page(pager, key);
     uint64_t now_ms = now_of(pager);
-    if (page == NULL || (page->woken_ms != 0 && now_ms - page->woken_ms < WAKE_GAP_MS)) {
+    if (page == NULL || page->edition == 0) {
         return false;
     }
-    page->woken_ms = now_ms;
-    page->again_ms = sends_end ? page->again_ms : now_ms + INHERITED_AGAIN_MS;
-    for (size_t r = 0; sends_end && r < INCIDENT_RECEIVER_COUNT; r++) {
+    if (page->call_ms == 0 || now_ms - page->call_ms >= CALL_NEW_MS) {
+        /* An incident that has only just begun is waking the person anyway. */
+        page->call = now_ms - page->begun_ms <= CALL_GAP_MS ? CALL_SENT : CALL_OWED;
+    }
+    page->call_since_ms = now_ms - page->call_ms > CALL_GAP_MS ? now_ms : page->call_since_ms;
+    page->call_ms = now_ms;
+    uint64_t lasts_ms = now_ms - page->call_since_ms;
+    if (!leads && page->call == CALL_OWED && lasts_ms >= CALL_LEFT_MS) {
+        page->call = CALL_LEFT;
+    }
+    if (!leads || page->call == CALL_SENT || lasts_ms < CALL_STEADY_MS) {
+        return false;
+    }
+    for (size_t r = 0; page->call == CALL_OWED && r < INCIDENT_RECEIVER_COUNT; r++) {
         page->deliveries[r].wake_tries =
             page->incident.known[r] == INCIDENT_UNTOLD ? 0 : WAKE_TRIES;
     }
+    page->call = CALL_SENT;
     return true;
 }
 

@@ -277,7 +277,8 @@ static bool say_turn_approved(const struct facts *facts, uint32_t service, struc
     if (!course_judge(facts, service, &course)) {
         return false;
     }
-    if (course.wait == COURSE_GATE) {
+    /* If it still waits for an approval, the rule has chosen another region since the page. */
+    if (course.wait >= COURSE_GATE) {
         answer_say(answer, "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name,
                    course.why, course.purpose, course.command);
         return true;

@@ -128,11 +128,12 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
             }
         }
     }
+    bool may_move = has_errors_key(&state->spec.services[service]) || s->suspect.open;
     concern_say(concern->page, "%s has errors, and %s: %s", s->name,
-                has_move                                         ? "its move is under way"
-                : to == NONE_INDEX                               ? "no move would help"
-                : has_errors_key(&state->spec.services[service]) ? "a failover may follow"
-                                                                 : "moves only if you order it",
+                has_move           ? "its move is under way"
+                : to == NONE_INDEX ? "no move would help"
+                : may_move         ? "a failover may follow"
+                                   : "moves only if you order it",
                 concern->text);
     concern_say(concern->sentence, "%s has errors: %.300s", s->name, concern->text);
     concern_offer(concern, "Next", concern->command);

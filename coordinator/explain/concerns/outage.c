@@ -13,11 +13,11 @@
 #include "core/move.h"
 #include "core/pace.h"
 #include "core/standing.h"
-#include "core/steady.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
 #include "explain/countdown.h"
 #include "explain/course.h"
+#include "explain/group.h"
 #include "explain/held_move.h"
 #include "explain/set_choices.h"
 #include "explain/words.h"
@@ -161,7 +161,7 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
                                         " until more regions vote", ""};
     concern->outlook = say_later_move(facts, outage, details);
     concern->needs_action =
-        outage->stage == OUTAGE_BLOCKED &&
+        outage->stage == OUTAGE_BLOCKED && !facts_is_cut_off(facts) &&
         (concern->outlook == OUTLOOK_STAYS || concern->outlook == OUTLOOK_AFTER_VOTES);
     concern_say(concern->sentence, ". %s does not move by itself%s: ", name,
                 until[concern->outlook]);
@@ -314,7 +314,7 @@ static uint32_t find_suspect_delay_ms(const struct facts *facts, const struct ou
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[outage->service];
     uint32_t most_ms =
-        (uint32_t)(steady_confirm_ms(state, outage->service) / COUNTDOWN_PAGE_DIVISOR);
+        (uint32_t)(countdown_window_ms(state, outage->service) / COUNTDOWN_PAGE_DIVISOR);
     if (outage->of_errors || standing_of(state, outage->service, outage->region) == STANDING_DEAD) {
         return 0;
     }

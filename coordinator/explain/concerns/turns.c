@@ -303,7 +303,12 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
     } else if (run_find_open(state, s->name, runbook) != NULL) {
         concern_say(concern->text, "; it is running");
         concern_advise(concern, ADVICE(runs));
+    } else if (execution_is_moving(&s->execution) && !is_stuck) {
+        /* If the run restarted the application now, the rule could give the move up. */
+        concern_say(concern->text, "; let the move end first");
+        concern_advise(concern, ADVICE(watch, s->name));
     } else {
+        concern_say(concern->text, ". If it restarts the application, users will notice");
         concern_advise(concern, ADVICE(run, s->name, runbook));
     }
     concern_say(concern->sentence, "%s: ", s->name);

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "core/errors.h"
 #include "core/pending.h"
+#include "core/standing.h"
 #include "explain/checks.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
@@ -316,6 +317,15 @@ static void choices_of_open(const struct story *story, json_t *choices) {
         execution->phase != EXECUTION_CANCELLING) {
         document_offer_end(choices, "let the move go on", pause);
     }
+    /* Noctua never undoes a person's failover, even if its destination dies. */
+    bool is_stranded = is_down && execution->kind == EXECUTION_FAILOVER && !execution->automatic &&
+                       execution->phase != EXECUTION_CANCELLING &&
+                       standing_is_settled(standing_of(state, story->service, execution->from));
+    if (is_stranded) {
+        document_offer(
+            choices, "the old region is up, and the new one isn't. To go back, stop the move first",
+            ADVICE(cancel, name));
+    }
     if (!is_paused) {
         document_offer(choices, "wait", ADVICE(watch, name));
     }
@@ -350,11 +360,13 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     if (execution->phase == EXECUTION_CANCELLING) {
         return;
     }
-    document_offer(choices,
-                   operation_may_be_cut_short(&state->services[story->service])
-                       ? ""
-                       : "stop, which may leave the service between two regions",
-                   ADVICE(cancel, name));
+    if (!is_stranded) {
+        document_offer(choices,
+                       operation_may_be_cut_short(&state->services[story->service])
+                           ? ""
+                           : "stop, which may leave the service between two regions",
+                       ADVICE(cancel, name));
+    }
     if (pause == NULL) {
         document_offer(choices, "", ADVICE(pause, name));
     }
@@ -448,10 +460,14 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     if (mode == MODE_OBSERVE) {
         return;
     }
-    document_offer_end(choices, "let it move", veto);
-    document_offer_end(choices, "let it move", pause);
+    const uint32_t own = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
+    uint32_t others =
+        story->automatic.failing & ~(own | GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED));
+    const char *lets =
+        others == 0 && to != NONE_INDEX ? "let it move" : "let it move once the other gates pass";
+    document_offer_end(choices, lets, veto);
+    document_offer_end(choices, lets, pause);
     if (mode == MODE_ADVISE && to != NONE_INDEX && !story->is_held && !s->suspect.approved) {
-        uint32_t own = GATE_BIT(GATE_MODE) | GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
         document_offer(choices, (story->automatic.failing & ~own) == 0 ? "" : "once the gates pass",
                        ADVICE(approve, s->name, document_region_name(state, to)));
         if (!s->suspect.rejected) {

@@ -11,6 +11,17 @@
 #include "explain/preview.h"
 #include "explain/words.h"
 
+uint64_t countdown_window_ms(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    uint64_t confirm_ms = state->spec.services[service].policy.confirm_ms;
+    uint64_t long_ms = steady_confirm_ms(state, service);
+    uint64_t since_ms = s->suspect.open ? s->suspect.since_wall_ms : state->time_ms;
+    uint64_t oldest_ms =
+        s->unsuspect_ms[(s->unsuspect_next + RECENT_MOVE_MAX - FLAP_MAX) % RECENT_MOVE_MAX];
+    uint64_t left_ms = elapsed_ms(since_ms, oldest_ms + FLAP_WINDOW_MS);
+    return left_ms < confirm_ms ? confirm_ms : left_ms < long_ms ? left_ms : long_ms;
+}
+
 bool countdown_of_outage(const struct facts *facts, const struct outage *outage,
                          struct countdown *ret) {
     const struct state *state = facts->state;
@@ -22,7 +33,7 @@ bool countdown_of_outage(const struct facts *facts, const struct outage *outage,
     bool asks = state->spec.services[outage->service].mode == MODE_ADVISE &&
                 !(suspect->open && suspect->approved);
     uint64_t held_ms = suspect->open ? facts_confirming_ms(facts, outage->service) : 0;
-    uint64_t end_ms = steady_confirm_ms(state, outage->service);
+    uint64_t end_ms = countdown_window_ms(state, outage->service);
     bool is_confirmed =
         outage->stage == OUTAGE_ASKS || (held_ms != UINT64_MAX && held_ms >= end_ms);
     *ret = (struct countdown){.event = !asks          ? COUNTDOWN_MOVES

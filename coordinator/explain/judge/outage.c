@@ -20,6 +20,7 @@
 #include "explain/ending.h"
 #include "explain/group.h"
 #include "explain/preview.h"
+#include "explain/set_choices.h"
 #include "explain/waiting_steps.h"
 #include "explain/words.h"
 #include "explain/dns.h"
@@ -232,8 +233,11 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
 
 bool outage_is_declined(const struct facts *facts, const struct outage *outage) {
     const struct service *s = &facts->state->services[outage->service];
-    return (s->suspect.open && s->suspect.rejected) ||
-           state_has_persons_veto_after(facts->state, s->name, outage->since_index);
+    bool is_answered = (s->suspect.open && s->suspect.rejected) ||
+                       state_has_persons_veto_after(facts->state, s->name, outage->since_index);
+    /* No answer about a move makes up for a database that takes no writes. */
+    return is_answered &&
+           !(outage->stage == OUTAGE_BLOCKED && set_has_lost_majority(facts, outage->service));
 }
 
 /* --- the outage in words --- */
@@ -475,7 +479,10 @@ static bool would_pass(const struct facts *facts, uint32_t service, enum executi
                        uint32_t to, char skips[GATE_TEXT_SIZE]) {
     const uint32_t harmless = GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
     struct move_preview move;
-    if (preview_move(facts, service, kind, to, 0, &move) != CORE_OK ||
+    /* A cold standby passes the gates unseen. If its nodes are silent, it is probably dead. */
+    bool may_be_dead =
+        region_is_silent(facts->state, to) && !votes_say_alive(facts->state, service, to);
+    if (may_be_dead || preview_move(facts, service, kind, to, 0, &move) != CORE_OK ||
         (move.failing & ~harmless) != 0) {
         return false;
     }
@@ -530,11 +537,17 @@ bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CON
     uint32_t count = 0;
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[i];
-        count += (move->kind == EXECUTION_FAILOVER ||
-                  (move->kind == EXECUTION_SWITCHOVER && counts_switchovers)) &&
-                 !move->would_have && move->result == RESULT_DONE &&
-                 text_equal(move->service, s->name) &&
-                 is_recent(facts, move->wall_ms + move->took_ms, RESTLESS_MS) &&
+        if (move->would_have || !text_equal(move->service, s->name) ||
+            !is_recent(facts, move->wall_ms + move->took_ms, RESTLESS_MS)) {
+            continue;
+        }
+        bool is_escape = move->kind == EXECUTION_SWITCHOVER && counts_switchovers;
+        if (is_escape && move->epoch == s->execution.epoch && move->result == RESULT_STOPPED) {
+            concern_say(text, "the last switchover, to %s, has failed. Mend the cause first",
+                        move->to);
+            return true;
+        }
+        count += (move->kind == EXECUTION_FAILOVER || is_escape) && move->result == RESULT_DONE &&
                  ending_of_epoch(state, s->name, move->epoch - 1).kind != ENDING_UNDONE;
     }
     if (count > 1) {
@@ -549,7 +562,11 @@ bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CON
 bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]) {
     uint32_t to = preview_choose_destination(facts, outage->service);
-    bool is_disputed = outage->votes.up + outage->votes.degraded > 0 && !is_voted_down(outage);
+    /* In a region with errors, single nodes see it down by chance, so its own node counts too. */
+    bool is_seen_up =
+        outage->votes.up + outage->votes.degraded > 0 ||
+        (outage->up_nodes != 0 && errors_are_seen(facts->state, outage->service, outage->region));
+    bool is_disputed = is_seen_up && !is_voted_down(outage);
     char doubt[CONCERN_TEXT_SIZE] = "";
     if (outage->is_alone || is_disputed || to == NONE_INDEX ||
         outage_say_doubt(facts, outage->service, doubt)) {

@@ -34,8 +34,8 @@ json_t *served_document(const struct facts *facts, uint32_t service) {
     bool is_served_in_part =
         served.result == SERVED_YES &&
         errors_are_seen(facts->state, service, facts->state->services[service].active);
-    const char *opening =
-        is_served_in_part ? "Only some requests are served: " : results[served.result].opening;
+    const char *opening = is_served_in_part ? "Many probes fail, but this request was served: "
+                                            : results[served.result].opening;
     json_t *object = json_object();
     document_set(object, "result", document_text(results[served.result].word));
     document_set(object, "text", document_format("%s%s.", opening, served.words));

@@ -12,6 +12,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "core/debts.h"
+#include "explain/concern.h"
 #include "explain/document_memory.h"
 #include "explain/group.h"
 #include "explain/preview.h"
@@ -224,6 +225,12 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
                         reading.failing, &line);
         end_offer(stuck->choices, "", &line);
     }
+    if ((reading.failing & GATE_BIT(GATE_TARGET_HEALTHY)) != 0) {
+        document_append(stuck->choices,
+                        document_format("  but %s isn't seen up: that helps only if it lacks "
+                                        "nothing but the database",
+                                        document_region_name(state, region)));
+    }
     if (reading.early_ms > 0) {
         document_append(
             stuck->choices,
@@ -379,6 +386,15 @@ static uint32_t find_region_to_force(const struct stuck *stuck, struct reading *
     return NONE_INDEX;
 }
 
+bool set_has_lost_majority(const struct facts *facts, uint32_t service) {
+    struct stuck stuck;
+    if (!facts->state->spec.services[service].mongo.used) {
+        return false;
+    }
+    init_stuck(&stuck, facts, service, NULL);
+    return majority_is_lost(&stuck);
+}
+
 bool document_majority_line(const struct facts *facts, uint32_t service, char *text, size_t size,
                             char command[ADVICE_SIZE]) {
     const struct state *state = facts->state;
@@ -386,14 +402,11 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
     struct stuck stuck;
     struct buffer line = {0};
     struct reading way_out;
-    if (!state->spec.services[service].mongo.used) {
+    char question[CONCERN_TEXT_SIZE] = "; are the others dead?";
+    if (!set_has_lost_majority(facts, service)) {
         return false;
     }
     init_stuck(&stuck, facts, service, NULL);
-    if (!majority_is_lost(&stuck)) {
-        return false;
-    }
-    static const char question[] = "; are the others dead?";
     (void)snprintf(text, size, "%s of %s has no majority (%" PRIu32 " of %" PRIu32 ")",
                    stuck.view.facts.set_name, name, stuck.votes.voters_alive, stuck.votes.voters);
     uint32_t to = find_region_to_force(&stuck, &way_out);
@@ -401,11 +414,17 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
         append_failover(state, service, to, &stuck.view.facts, stuck.silent, way_out.failing,
                         &line);
     }
+    if (to != NONE_INDEX && (way_out.failing & GATE_BIT(GATE_TARGET_HEALTHY)) != 0) {
+        (void)snprintf(question, sizeof question,
+                       ", and %s isn't seen up either. Does it lack only the database, and are the "
+                       "other members dead?",
+                       document_region_name(state, to));
+    }
     /* `text` says that the replica set has no majority. Offer the failover command only if the
      * text, the question and the whole command fit into `size` bytes together, because a truncated
      * command is useless. Otherwise point to `noctuactl explain`. */
-    bool fits =
-        to != NONE_INDEX && !line.failed && strlen(text) + sizeof question + line.size_bytes < size;
+    bool fits = to != NONE_INDEX && !line.failed &&
+                strlen(text) + strlen(question) + 1 + line.size_bytes < size;
     if (fits) {
         (void)text_append(text, size, "%s", question);
     } else if (spec_forbids_force(&stuck.spec->mongo) != NULL) {

@@ -434,6 +434,8 @@ def test_a_redirection_can_be_rejected_and_approved_with_the_others(night):
     night.wait_for_copies_step()
     night.failing[WEST] = 100
     noctua.wait_until(lambda: night.group.service()["course"]["waits_for"] == "approval", 30, "Noctua asks again")
+    outdated = night.group.ctl("approve", "nocturnal", "--to", EAST).stdout
+    assert "does NOT move yet" in outdated and f"noctuactl approve nocturnal --to {EU}" in outdated
     listed = night.group.ctl("approve", "--from", EAST, input="no\n", check=False)
     assert listed.returncode == 7 and EU in listed.stdout, listed
     assert f"keeps waiting for {WEST}" in night.group.ctl("reject", "nocturnal", "--reason", "it is back soon").stdout

@@ -154,6 +154,13 @@ static bool type_line(const struct typed *typed, const struct facts *facts,
         send_command(typed, WISH_APPROVE, command);
         return true;
     }
+    if (is_one_of(typed, " cancel ")) {
+        command->kind = COMMAND_CANCEL;
+        command->choice.epoch = s->execution.epoch;
+        (void)TEXT_COPY(command->choice.service, typed->words[1]);
+        send_command(typed, WISH_CANCEL, command);
+        return true;
+    }
     if (is_one_of(typed, " run ")) {
         const struct spec_service *spec = &facts->state->spec.services[0];
         command->kind = COMMAND_RUN;
@@ -174,6 +181,7 @@ static void heed(struct typed *typed, const struct facts *facts) {
     struct sim *sim = typed->node->sim;
     concerns_each(facts, look_for_advice, typed);
     split(typed);
+    sim_say(sim, "night", "the person on call reads: %s", typed->line);
     if (is_one_of(typed, shows) && (!ask_explain(typed, facts) || is_one_of(typed, shows))) {
         return;
     }

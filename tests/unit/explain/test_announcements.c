@@ -67,7 +67,7 @@ TEST(test_a_death_after_errors_is_announced, SHOWN) {
     assert_int_equal(found.page_after_ms, 7500);
 }
 
-TEST(test_a_region_that_often_looks_down_by_chance_pages_only_its_death, SHOWN) {
+TEST(test_false_alarms_delay_the_page_only_while_they_delay_the_move, SHOWN) {
     give_east_errors(ERRORS_MANY);
     for (int i = 0; i < FLAP_MAX; i++) {
         pass(east_down, 10);
@@ -76,6 +76,14 @@ TEST(test_a_region_that_often_looks_down_by_chance_pages_only_its_death, SHOWN) 
     pass(east_down, 10);
     expect_page(ALARM_SUSPECT, VETO);
     assert_int_equal(found.page_after_ms, 30000);
+    expect_page(ALARM_ERRORS, "a failover may follow");
+
+    pass(east_sick, 10);
+    uint64_t oldest_ms = group_service(&group)->unsuspect_ms[1];
+    pass(east_sick, (uint32_t)((oldest_ms + FLAP_WINDOW_MS - group.wall_ms) / 1000) - 25);
+    pass(east_down, 3);
+    expect_page(ALARM_SUSPECT, "moves to us-west-2 in 2"); /* the window will shrink */
+    assert_int_equal(found.page_after_ms, 7500);
 }
 
 TEST(test_the_end_of_each_override_is_announced, SHOWN) {

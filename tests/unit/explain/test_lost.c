@@ -227,6 +227,7 @@ TEST(test_every_region_is_listed, SHOWN_WITH_SET) {
         /* nobody has seen it well */
         "noctuactl failover nocturnal --to us-south-1 --skip target_healthy --skip "
         "replication_lag --reason \"...\"\n"
+        "  but us-south-1 isn't seen up: that helps only if it lacks nothing but the database\n"
         "  x1:27017 could be promoted, 94s behind (25s old). May be lost: nothing that a majority "
         "acknowledged");
 }
@@ -470,7 +471,7 @@ TEST(test_the_loss_line, SHOWN_WITH_SET) {
 /* --- pages --- */
 
 static const char *page(size_t size) {
-    static char text[256];
+    static char text[512];
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
     char command[ADVICE_SIZE];
@@ -517,6 +518,21 @@ TEST(test_a_lost_majority_is_a_call_to_act, SHOWN_WITH_SET) {
     scene_facts(&group, LEADER_PLACE, &facts);
     concerns_of_alarms(&facts, ALARM_BIT(ALARM_BLOCKED), note_need_of_action, &needs_action);
     assert_true(needs_action);
+
+    needs_action = false;
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_BLOCKED), note_need_of_action, &needs_action);
+    assert_true(needs_action);
+    assert_non_null(strstr(choices(), "let it move once the other gates pass: noctuactl unveto"));
+}
+
+TEST(test_a_forced_move_says_that_its_destination_is_down, SHOWN_WITH_SET) {
+    lose();
+    (void)group_run(&group, EVERYBODY, both_down, 40, 1000, NULL);
+    tell();
+    assert_non_null(strstr(page(320), "(2 of 5), and us-west-2 isn't seen up either. Does it"));
+    assert_non_null(strstr(choices(), "\n  but us-west-2 isn't seen up: "));
 }
 
 /* --- afterwards --- */

@@ -199,5 +199,5 @@ TEST(one_good_answer_among_many_errors_does_not_speak_for_all_users, SHOWN) {
     facts.served = read_served;
     served = (struct served_facts){.result = SERVED_YES, .words = "why"};
     keep(document_service(&facts, 0));
-    expect_text("users.text", "Only some requests are served: why.");
+    expect_text("users.text", "Many probes fail, but this request was served: why.");
 }

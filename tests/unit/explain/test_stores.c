@@ -51,12 +51,12 @@ TEST(test_a_store_that_may_be_writable, SHOWN) {
     step_waits_ms = 0;
     group_carry_out(&group);
     expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
-    expect_status(
-        "STORE WRITABLE",
-        "nocturnal failed over 0s ago to us-west-2, and us-east-1 is still down. "
-        "nocturnal: before_switch may have left the store writable in us-east-1, and the "
-        "active region is us-west-2. Runbook prepare must succeed from us-east-1 to "
-        "us-west-2, while us-east-1 stays up. To put it right: noctuactl run nocturnal prepare");
+    expect_status("STORE WRITABLE",
+                  "nocturnal failed over 0s ago to us-west-2, and us-east-1 is still down. "
+                  "nocturnal: before_switch may have left the store writable in us-east-1, and the "
+                  "active region is us-west-2. Runbook prepare must succeed from us-east-1 to "
+                  "us-west-2, while us-east-1 stays up. If it restarts the application, users will "
+                  "notice. To put it right: noctuactl run nocturnal prepare");
 
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_ADOPT, 0), CORE_OK);
     group_carry_out(&group);

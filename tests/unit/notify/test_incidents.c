@@ -437,39 +437,81 @@ TEST(a_receiver_that_fails_every_end_gets_the_new_text, set_up, tear_down) {
 }
 
 /* The leader may die between the end and the new beginning. */
-TEST(a_follower_ends_nothing_to_wake_and_repeats_its_page, set_up, tear_down) {
+TEST(a_new_leader_repeats_a_call_to_act_and_wakes_nobody_twice, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_ERRORS, "shop");
     pass(10000);
     assert_got("+errors/shop ");
     ask_for_action(cause);
     cause->leads = false;
     pass(60000);
-    assert_got("+errors/shop +errors/shop ");
+    assert_got("+errors/shop ");
+    cause->leads = true;
+    pass(60000);
+    assert_got("+errors/shop ");
+}
+
+TEST(a_wake_outlasts_an_election, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_ERRORS, "shop");
+    pass(10000);
+    assert_got("+errors/shop ");
+    ask_for_action(cause);
+    cause->leads = false;
+    pass(3000);
+    cause->alarm = ALARM_NONE;
+    pass(2 * LOOK_MS);
+    cause->alarm = ALARM_ERRORS;
+    cause->leads = true;
+    pass(60000);
+    assert_got("-errors/shop +errors/shop ");
+}
+
+TEST(a_call_to_act_wakes_only_if_it_lasts_and_is_new, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_ERRORS, "shop");
+    cause->wakes = cause->leads = true;
+    for (int change = 0; change < 10; change++) { /* the beginning has woken the person */
+        cause->outlook++;
+        cause->wakes = !cause->wakes || change == 0;
+        pass(60000);
+    }
+    cause->wakes = false;
+    pass(180000);
+    cause->wakes = true;
+    pass(LOOK_MS);
+    cause->wakes = false;
+    pass(20000);
+    assert_null(strchr(scene.got, '-'));
+    scene.got[0] = '\0';
+    cause->wakes = true;
+    pass(20000);
+    assert_got("-errors/shop +errors/shop ");
+}
+
+TEST(a_page_is_sent_again_when_its_command_stays_changed, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_APPROVAL_WANTED, "shop");
+    cause->line = "shop; approve --to a";
+    pass(10000);
+    assert_got("+approval_wanted/shop ");
+    cause->line = "shop; approve --to b";
+    pass(60000);
+    assert_got("+approval_wanted/shop ");
+    assert_non_null(strstr(last_text("summary"), "--to b"));
 }
 
 #define BLOCKED_EAST "blocked/region:" EAST " "
 
-TEST(a_regions_incident_wakes_the_person_at_most_every_two_minutes, set_up, tear_down) {
+TEST(a_regions_wake_names_the_service_that_needs_the_person, set_up, tear_down) {
     add_many(ALARM_BLOCKED, 1, 8);
+    scene.causes[0].outlook++;
+    scene.causes[1].url_works = true;
     pass(10000);
     assert_got("+" BLOCKED_EAST);
-    scene.causes[0].outlook++;
-    ask_for_action(&scene.causes[7]);
-    pass(INCIDENTS_OUTLOOK_MS);
-    scene.cause_count--; /* somebody has moved that service */
-    pass(LOOK_MS);
-    assert_got("-" BLOCKED_EAST "+" BLOCKED_EAST);
-    pass(30000);
-    scene.got[0] = '\0';
-    ask_for_action(&scene.causes[4]);
-    ask_for_action(&scene.causes[5]);
+    ask_for_action(&scene.causes[1]);
     pass(60000);
-    assert_got("+" BLOCKED_EAST);
-    pass(35000);
     assert_got("-" BLOCKED_EAST "+" BLOCKED_EAST);
-    assert_non_null(strstr(last_text("summary"), "7 services: needs you"));
-    pass(600000);
-    assert_null(strstr(scene.got, "-" BLOCKED_EAST));
+    assert_non_null(strstr(last_text("summary"), "8 services: needs you"));
+    scene.cause_count = 2; /* their own incidents wake the person by beginning */
+    pass(60000);
+    assert_got("+blocked/s1 +blocked/s2 -" BLOCKED_EAST);
 }
 
 TEST(a_regions_countdown_that_begins_anew_is_paged_again, set_up, tear_down) {

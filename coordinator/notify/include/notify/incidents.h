@@ -26,8 +26,8 @@
 /* An incident ends only when its cause has been gone for this long. A cause often vanishes for a
  * moment: in an election, when a node catches up, or between two confirm windows. */
 #define INCIDENTS_GONE_MS 3000
-/* An open page is sent again when its outlook has differed for this long, which outlasts an
- * election. */
+/* An open page is sent again when its outlook or its command has differed for this long, which
+ * outlasts an election. */
 #define INCIDENTS_OUTLOOK_MS 5000
 
 /* A concern that pages. */
@@ -42,7 +42,7 @@ struct incident_cause {
     bool announces; /* as in struct concern */
     uint64_t moves_wall_ms; /* likewise */
     uint32_t outlook;       /* likewise */
-    bool wakes;             /* a person must act, so a change to this outlook calls pager_wake */
+    bool wakes;             /* a person must act; see pager_note_call */
     bool leads;             /* this node is the leader */
     bool is_hidden;         /* another alarm's page tells of changes of the outlook */
     bool url_works;         /* the service's `public_url` works, although its checks fail */

@@ -45,11 +45,13 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
 /* The open incident has one more cause: receivers get the new text under the same key. */
 void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail,
                        const char *services);
-/* Wakes the person again, which a new text in an open incident doesn't do. Receivers get the
- * incident's end, and then its beginning. Only the leader sets `sends_end`, or each node would wake
- * the person. The other nodes repeat the beginning a little later, in case the leader has died
- * between the two. Returns false, and does nothing, within two minutes of the last wake. */
-bool pager_wake(struct pager *pager, const struct incident_key *key, bool sends_end);
+/* Notes, in each round, that the incident calls on a person to act. A new text in an open incident
+ * wakes nobody. So if such a call is new and has lasted a few seconds, receivers get the incident's
+ * end, and then its beginning: a *wake*. A call is new if the incident has had none for two
+ * minutes. Only the node that `leads` sends the end, or each node would wake the person.
+ *
+ * Returns true if the caller must now pass the present text to pager_begin_again. */
+bool pager_note_call(struct pager *pager, const struct incident_key *key, bool leads);
 /* Notes that the open incident has no cause now, and returns for how long that has been so. If a
  * cause returns, pager_begin sends its text under the same key. */
 uint64_t pager_note_gone(struct pager *pager, const struct incident_key *key, uint64_t now_ms);

@@ -25,6 +25,10 @@ struct countdown {
     uint64_t soonest_ms, latest_ms;
 };
 
+/* Returns the shortest time that the service's confirm window can last. False alarms lengthen the
+ * window, but only until the oldest of them no longer counts, which may be while it is open. */
+uint64_t countdown_window_ms(const struct state *state, uint32_t service);
+
 /* Stores in *ret what Noctua will do about the outage (fail over, or ask for approval), and how
  * soon. Returns false if something blocks the failover, so that there is no countdown. In that
  * case, outage_say_why describes the obstacle. */

@@ -58,6 +58,9 @@ bool document_append_choices_after_force(const struct facts *facts, uint32_t ser
 void document_append_choices_without_quorum(const struct facts *facts, uint32_t service,
                                             json_t *choices);
 
+/* Whether too few voters of the service's replica set answer. */
+bool set_has_lost_majority(const struct facts *facts, uint32_t service);
+
 /* Returns true if the service's replica set is known to have lost its majority. In that case it
  * writes a sentence about the loss to `text`. It also writes to `command` the failover command that
  * declares the silent members dead. If the sentence and that command together wouldn't fit into

@@ -55,9 +55,10 @@ struct concern {
     bool announces;
     uint64_t moves_wall_ms; /* the earliest time of the announced move */
     /* A number that stands for what the page says will happen next, such as "moves to us-west-2".
-     * An open page is sent again if this number changes, and stays changed for some seconds. */
+     * An open page is sent again if this number or the command changes, and stays changed for some
+     * seconds. */
     uint32_t outlook;
-    /* True if a person must now act. If the outlook has changed to this, the incident ends and
+    /* True if a person must now act. If that is new, the incident ends and
      * begins anew, because PagerDuty wakes nobody for a new text of an open incident. */
     bool needs_action;
     /* True if the summary of `status` leaves the sentence out when it tells of a failover. */
