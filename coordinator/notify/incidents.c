@@ -38,6 +38,12 @@ struct outage_memory {
     bool was_paged;              /* whether any alarm has paged for this outage */
 };
 
+/* What a page says will happen next, and what it tells the reader to type. */
+struct gist {
+    uint32_t outlook;
+    char command[ADVICE_SIZE];
+};
+
 /* One alarm of one service, for as long as it has a cause. */
 struct watch {
     TAILQ_ENTRY(watch) link;
@@ -47,16 +53,14 @@ struct watch {
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
     bool is_crowded, announces, url_works, wakes, leads;
     bool was_missed; /* no cause was noted in the last round */
-    bool was_woken; /* the last round has sent the page for a wake, with the outlook of that time */
-    bool told_once; /* as in the cause that was noted last */
+    bool told_once;  /* as in the cause that was noted last */
     /* This alarm is the only page of an outage that a person has decided about. */
     bool is_only_page;
-    bool has_news;             /* the page is to be sent again */
-    uint64_t news;             /* the highest `news` of a cause that was paged */
-    uint32_t repeats;          /* of the page, up to REPEATS_MAX */
-    uint32_t outlook;          /* that was paged */
-    char command[ADVICE_SIZE]; /* likewise */
-    uint64_t outlook_ms;       /* when the cause last had that outlook and that command */
+    bool has_news;              /* the page is to be sent again */
+    uint64_t news;              /* the highest `news` of a cause that was paged */
+    uint32_t repeats;           /* of the page, up to REPEATS_MAX */
+    struct gist paged, of_line; /* of the last page, and of `line` */
+    uint64_t outlook_ms;        /* when the cause last had the gist that was paged */
     uint64_t moves_wall_ms;
     uint64_t since_ms;    /* since when the cause has held */
     uint64_t noted_ms;    /* when the cause last held */
@@ -175,7 +179,14 @@ static bool is_silenced(const struct incidents *incidents, const struct outage_m
     return cause->told_once && outage->was_paged && (own == NULL || !own->is_only_page);
 }
 
+static struct gist gist_of(const struct incident_cause *cause) {
+    struct gist gist = {.outlook = cause->outlook};
+    (void)snprintf(gist.command, sizeof gist.command, "%s", cause->line + cause->statement_length);
+    return gist;
+}
+
 static void keep_line(struct watch *watch, const struct incident_cause *cause) {
+    watch->of_line = gist_of(cause);
     watch->announces = cause->announces;
     watch->url_works = cause->url_works;
     watch->wakes = cause->wakes;
@@ -198,25 +209,25 @@ static void note_change(struct watch *watch, const struct incident_cause *cause,
                  (watch->phase == WATCH_GROUPED && text_equal(watch->region, cause->region));
     /* After a gap, a countdown has a new deadline. */
     bool counts_anew = watch->was_missed && cause->announces;
-    char command[ADVICE_SIZE];
-    (void)snprintf(command, sizeof command, "%s", cause->line + cause->statement_length);
+    struct gist gist = gist_of(cause);
+    /* A region's page doesn't show the commands of its services. */
+    bool is_same =
+        gist.outlook == watch->paged.outlook &&
+        (watch->phase == WATCH_GROUPED || text_equal(gist.command, watch->paged.command));
     watch->repeats = now_ms - watch->repeated_ms < REPEATS_FORGOTTEN_MS ? watch->repeats : 0;
-    if (!stays || cause->is_hidden ||
-        (cause->outlook == watch->outlook && text_equal(command, watch->command))) {
+    if (!stays || cause->is_hidden || is_same) {
         watch->outlook_ms = now_ms;
     }
-    bool is_repeated = stays && (cause->news > watch->news || counts_anew ||
-                                 now_ms - watch->outlook_ms >= steady_ms(watch, cause));
-    if (is_repeated) {
+    if (!stays) {
+        watch->paged = gist;
+    } else if (cause->news > watch->news || counts_anew ||
+               now_ms - watch->outlook_ms >= steady_ms(watch, cause)) {
         watch->repeats += watch->repeats < REPEATS_MAX;
         watch->has_news = watch->is_due = true;
         watch->news = cause->news > watch->news ? cause->news : watch->news;
+        watch->paged = gist;
         watch->outlook_ms = watch->repeated_ms = now_ms;
         keep_line(watch, cause);
-    }
-    if (!stays || is_repeated || watch->was_woken) {
-        watch->outlook = cause->outlook;
-        (void)TEXT_COPY(watch->command, command);
     }
 }
 
@@ -412,6 +423,7 @@ static void split_off_if_few_remain(const struct incidents *incidents, struct wa
         watch->few_ms = now_ms;
     } else if (now_ms - watch->few_ms >= INCIDENTS_SPLIT_OFF_MS) {
         watch->phase = WATCH_ALONE;
+        watch->paged = watch->of_line;
     }
 }
 
@@ -458,16 +470,19 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
     } else if (watch->phase == WATCH_GROUPED) {
         split_off_if_few_remain(incidents, watch, now_ms);
     }
-    watch->was_woken = note_call_to_act(incidents, watch);
-    watch->has_news = watch->has_news || watch->was_woken;
+    if (watch->phase == WATCH_ALONE && !watch->has_news) {
+        pager_begin(incidents->pager, &watch->key, watch->line, NULL);
+    }
+    if (note_call_to_act(incidents, watch)) {
+        watch->has_news = true;
+        watch->paged = watch->of_line;
+    }
     if (watch->has_news && watch->phase == WATCH_GROUPED) {
         struct crowd crowd = crowd_of(incidents, watch);
         begin_region_incident(incidents, &crowd, now_ms);
     } else if (watch->has_news) {
         pager_begin_again(incidents->pager, &watch->key, watch->line, NULL);
         watch->has_news = false;
-    } else if (watch->phase == WATCH_ALONE) {
-        pager_begin(incidents->pager, &watch->key, watch->line, NULL);
     }
     struct outage_memory *outage = watch->phase == WATCH_WAITS || watch->region[0] == '\0'
                                        ? NULL

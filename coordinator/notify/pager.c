@@ -66,8 +66,9 @@ struct page {
     uint64_t again_ms;               /* when the beginning is sent again; 0: never */
     uint64_t call_since_ms, call_ms; /* the start and the last round of a call to act; 0: none */
     enum call call;
-    uint64_t begun_ms; /* when this process first had the incident's text */
-    uint64_t gone_ms;  /* since when the open incident has had no cause; 0: it has one */
+    uint64_t lasted_ms; /* when a call last counted, by lasting or by beginning the incident */
+    bool is_fresh;      /* the incident has got its first text in this round */
+    uint64_t gone_ms;   /* since when the open incident has had no cause; 0: it has one */
     struct delivery deliveries[INCIDENT_RECEIVER_COUNT];
 };
 
@@ -331,6 +332,7 @@ void pager_send(struct pager *pager) {
         next = TAILQ_NEXT(page, link);
         bool is_again = page->again_ms != 0 && now_ms >= page->again_ms;
         page->again_ms = is_again ? 0 : page->again_ms;
+        page->is_fresh = false;
         for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
             if (is_again) {
                 tell_again(&page->deliveries[r]);
@@ -387,7 +389,7 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     if (was_begun && page->incident.holds && is_same && page->gone_ms == 0) {
         return;
     }
-    page->begun_ms = was_begun ? page->begun_ms : now_of(pager);
+    page->is_fresh = page->is_fresh || !was_begun;
     page->gone_ms = 0;
     for (size_t r = 0; was_begun && r < INCIDENT_RECEIVER_COUNT; r++) {
         tell_again(&page->deliveries[r]);
@@ -434,17 +436,22 @@ bool pager_note_call(struct pager *pager, const struct incident_key *key, bool l
     if (page == NULL || page->edition == 0) {
         return false;
     }
-    if (page->call_ms == 0 || now_ms - page->call_ms >= CALL_NEW_MS) {
-        /* An incident that has only just begun is waking the person anyway. */
-        page->call = now_ms - page->begun_ms <= CALL_GAP_MS ? CALL_SENT : CALL_OWED;
-    }
-    page->call_since_ms = now_ms - page->call_ms > CALL_GAP_MS ? now_ms : page->call_since_ms;
+    bool has_begun = page->call_ms == 0 || now_ms - page->call_ms > CALL_GAP_MS;
+    page->call_since_ms = has_begun ? now_ms : page->call_since_ms;
     page->call_ms = now_ms;
     uint64_t lasts_ms = now_ms - page->call_since_ms;
+    if (page->is_fresh) {
+        page->call = CALL_SENT; /* the incident's beginning wakes the person */
+    } else if (lasts_ms < CALL_STEADY_MS) {
+        return false;
+    } else if (now_ms - page->lasted_ms >= CALL_NEW_MS) {
+        page->call = CALL_OWED;
+    }
+    page->lasted_ms = now_ms;
     if (!leads && page->call == CALL_OWED && lasts_ms >= CALL_LEFT_MS) {
         page->call = CALL_LEFT;
     }
-    if (!leads || page->call == CALL_SENT || lasts_ms < CALL_STEADY_MS) {
+    if (!leads || page->call == CALL_SENT) {
         return false;
     }
     for (size_t r = 0; page->call == CALL_OWED && r < INCIDENT_RECEIVER_COUNT; r++) {

@@ -113,7 +113,10 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
     } else {
         const char *name = document_region_name(state, to);
         concern_say(concern->text, "; %s is %s", name,
-                    capacity_is_cold(state, service, to) ? "a cold standby" : "clearly better");
+                    !capacity_is_cold(state, service, to) ? "clearly better"
+                    : outage_standby_is_silent(facts, service, to)
+                        ? "a cold standby with silent nodes"
+                        : "a cold standby");
         if (!errors_may_move_service(state, service) && !has_move) {
             concern_say(concern->text, ", but %s",
                         has_errors_key(&state->spec.services[service])

@@ -295,23 +295,29 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
             "%s. Runbook %s must succeed from %s to %s, while %s stays up",
             other, active, runbook, other, active, other);
     }
+    const char *purpose = "To put it right";
     if (s->half_moved && !execution_is_moving(&s->execution)) {
+        concern->needs_action = true;
         concern_say(concern->text, "; a move to %s runs it", active);
         advise_move_to_active(facts, service, concern);
     } else if (may_run) {
+        purpose = "The choices";
         concern_advise(concern, ADVICE(explain, s->name));
     } else if (run_find_open(state, s->name, runbook) != NULL) {
         concern_say(concern->text, "; it is running");
+        purpose = "Its progress";
         concern_advise(concern, ADVICE(runs));
     } else if (execution_is_moving(&s->execution) && !is_stuck) {
         /* If the run restarted the application now, the rule could give the move up. */
         concern_say(concern->text, "; let the move end first");
+        purpose = "Its progress";
         concern_advise(concern, ADVICE(watch, s->name));
     } else {
+        concern->needs_action = true;
         concern_say(concern->text, ". If it restarts the application, users will notice");
         concern_advise(concern, ADVICE(run, s->name, runbook));
     }
     concern_say(concern->sentence, "%s: ", s->name);
-    concern_end_sentence(concern, concern->text, may_run ? "The choices" : "To put it right");
+    concern_end_sentence(concern, concern->text, purpose);
     return true;
 }

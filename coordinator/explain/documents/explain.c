@@ -295,6 +295,9 @@ static bool offer_failover(const struct story *story, uint32_t to, const char *w
     if (story->is_down && outage_looks_down(story->facts, story->service, to)) {
         return false; /* don't move from one dead region to another */
     }
+    if (outage_standby_is_silent(story->facts, story->service, to)) {
+        words = "only if you know that the region is up, because its nodes are silent";
+    }
     struct move_preview wanted = {.service = story->service, .to = to};
     facts_view_set(story->facts, story->service, &wanted.mongo);
     return document_offer_skipping(story->facts, &wanted, EXECUTION_FAILOVER, words, choices);
@@ -322,9 +325,10 @@ static void choices_of_open(const struct story *story, json_t *choices) {
                        execution->phase != EXECUTION_CANCELLING &&
                        standing_is_settled(standing_of(state, story->service, execution->from));
     if (is_stranded) {
-        document_offer(
-            choices, "the old region is up, and the new one isn't. To go back, stop the move first",
-            ADVICE(cancel, name));
+        document_offer(choices,
+                       "the old region is up, and the new one isn't. Stop the move between them, "
+                       "and explain shows the way back",
+                       ADVICE(cancel, name));
     }
     if (!is_paused) {
         document_offer(choices, "wait", ADVICE(watch, name));

@@ -472,6 +472,11 @@ bool outage_say_why(const struct facts *facts, const struct outage *outage,
 
 /* --- the command to advise --- */
 
+bool outage_standby_is_silent(const struct facts *facts, uint32_t service, uint32_t region) {
+    return region_is_silent(facts->state, region) &&
+           !votes_say_alive(facts->state, service, region);
+}
+
 /* Returns whether a person's move would pass, and lists the gates that it would have to skip. The
  * suggested command may skip only the gates `vetoed` and `paused`, which stand for people's earlier
  * decisions. Every other gate protects users or data. */
@@ -479,10 +484,8 @@ static bool would_pass(const struct facts *facts, uint32_t service, enum executi
                        uint32_t to, char skips[GATE_TEXT_SIZE]) {
     const uint32_t harmless = GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
     struct move_preview move;
-    /* A cold standby passes the gates unseen. If its nodes are silent, it is probably dead. */
-    bool may_be_dead =
-        region_is_silent(facts->state, to) && !votes_say_alive(facts->state, service, to);
-    if (may_be_dead || preview_move(facts, service, kind, to, 0, &move) != CORE_OK ||
+    if (outage_standby_is_silent(facts, service, to) ||
+        preview_move(facts, service, kind, to, 0, &move) != CORE_OK ||
         (move.failing & ~harmless) != 0) {
         return false;
     }
@@ -543,8 +546,10 @@ bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CON
         }
         bool is_escape = move->kind == EXECUTION_SWITCHOVER && counts_switchovers;
         if (is_escape && move->epoch == s->execution.epoch && move->result == RESULT_STOPPED) {
-            concern_say(text, "the last switchover, to %s, has failed. Mend the cause first",
-                        move->to);
+            concern_say(
+                text,
+                "the last switchover, to %s, has failed. Mend the cause before you order it again",
+                move->to);
             return true;
         }
         count += (move->kind == EXECUTION_FAILOVER || is_escape) && move->result == RESULT_DONE &&

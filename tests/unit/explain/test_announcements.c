@@ -288,6 +288,19 @@ TEST(test_a_held_move_says_when_it_follows, SHOWN) {
     expect_page(ALARM_BLOCKED, " UTC (in 9 minutes), it moves to us-west-2 at once");
 }
 
+TEST(test_no_page_advises_a_cold_standby_whose_nodes_are_silent, SHOWN) {
+    spec_add_capacity(&group.state->spec, "app")->has_standby = true;
+    group.state->spec.services[0].checks[0].standby = STANDBY_SKIP;
+    hold(OVERRIDE_PAUSE, "", 0);
+    pass((enum opinion_value[REGION_MAX]){OPINION_DOWN}, 45);
+    expect_page(ALARM_BLOCKED, "To move it: noctuactl failover");
+    group.state->nodes[WEST].expired = true;
+    expect_page(ALARM_BLOCKED, "The choices: noctuactl explain");
+    explain();
+    expect_text("choice_parts.1.words",
+                "only if you know that the region is up, because its nodes are silent");
+}
+
 /* A phone shows about 100 characters, and the pager puts the cluster's name first. */
 static void expect_start(enum alarm alarm, const char *wrong, const char *next) {
     char start[100 - sizeof "nocturnal-prod:" + 1] = "";

@@ -70,6 +70,25 @@ TEST(test_a_store_that_may_be_writable, SHOWN) {
     expect_text("concerns.1.command", "noctuactl switchover nocturnal --to us-east-1");
 }
 
+TEST(test_the_second_run_waits_for_the_end_of_the_move, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    tell_of_program(RUN_STEP_STARTED);
+    tell_of_program(RUN_STEP_FAILED);
+    carry_on_until(STEP_DNS);
+    for (int has_ended = 0; has_ended < 2; has_ended++) {
+        struct facts facts;
+        struct concern concern = {0};
+        look(&facts, LEADER_PLACE);
+        concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), copy_concern, &concern);
+        assert_string_equal(concern.command, has_ended ? "noctuactl run nocturnal prepare"
+                                                       : "noctuactl watch nocturnal");
+        assert_int_equal(concern.needs_action, has_ended);
+        group_carry_out(&group);
+    }
+}
+
 TEST(test_an_unfinished_run_pages_unless_the_undo_is_quick, SHOWN) {
     const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
     open_with(WITH_RUNBOOK);

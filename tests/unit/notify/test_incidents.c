@@ -486,6 +486,25 @@ TEST(a_call_to_act_wakes_only_if_it_lasts_and_is_new, set_up, tear_down) {
     assert_got("-errors/shop +errors/shop ");
 }
 
+TEST(a_call_that_was_too_short_to_be_paged_hides_no_later_one, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_ERRORS, "shop");
+    cause->leads = true;
+    pass(2 * LOOK_MS);
+    cause->wakes = true;
+    pass(LOOK_MS);
+    cause->wakes = false;
+    pass(100000);
+    assert_got("+errors/shop ");
+    ask_for_action(cause);
+    pass(4500);
+    assert_got("-errors/shop ");
+    cause->outlook++; /* in the round after the wake */
+    cause->wakes = false;
+    cause->line = "calm again";
+    pass(60000);
+    assert_non_null(strstr(last_text("summary"), "calm again"));
+}
+
 TEST(a_page_is_sent_again_when_its_command_stays_changed, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_APPROVAL_WANTED, "shop");
     cause->line = "shop; approve --to a";
@@ -501,8 +520,9 @@ TEST(a_page_is_sent_again_when_its_command_stays_changed, set_up, tear_down) {
 
 TEST(a_regions_wake_names_the_service_that_needs_the_person, set_up, tear_down) {
     add_many(ALARM_BLOCKED, 1, 8);
-    scene.causes[0].outlook++;
     scene.causes[1].url_works = true;
+    pass(10000);
+    scene.causes[0].line = "s1; another command, which the region's page doesn't show";
     pass(10000);
     assert_got("+" BLOCKED_EAST);
     ask_for_action(&scene.causes[1]);

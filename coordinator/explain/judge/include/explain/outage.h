@@ -43,6 +43,10 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
  * that is only starting doesn't look down. */
 bool outage_looks_down(const struct facts *facts, uint32_t service, uint32_t region);
 
+/* Whether the region's nodes are silent, and no probe shows it alive. A cold standby passes the
+ * gates unseen, so its silent nodes are the only sign that it is dead. */
+bool outage_standby_is_silent(const struct facts *facts, uint32_t service, uint32_t region);
+
 /* Counts the votes on a region as people are shown them. A node that has lost its quorum knows only
  * old votes, so all of them are unknown there. */
 void outage_count_votes(const struct facts *facts, uint32_t service, uint32_t region,
