@@ -202,6 +202,16 @@ void run_hold_moves(struct apply *a, const struct run *run, uint64_t until_ms) {
     (void)TEXT_COPY(held->reason, WORDS_HOLDS);
 }
 
+/* Returns the region whose store a run of this runbook would make read-only again, or NONE_INDEX.
+ */
+static uint32_t find_stray_region(const struct state *state, uint32_t service,
+                                  const struct spec_runbook *runbook) {
+    const struct service *s = &state->services[service];
+    return text_equal(runbook->name, state->spec.services[service].before_switch)
+               ? before_switch_from(s, s->active)
+               : NONE_INDEX;
+}
+
 struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint32_t run_index,
                       const char *starter) {
     assert(run_index <= a->state->run_count && run_index < RUN_MAX);
@@ -227,11 +237,8 @@ struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint3
                    run->scheduled ? 0 : a->command->run.input_count);
     if (spec_runbook_is_of_moves(wanted)) {
         (void)TEXT_COPY(run->to, region_name(state, s->active));
-        uint32_t stray = before_switch_from(s, s->active);
-        bool mends_stray_region =
-            stray != NONE_INDEX &&
-            text_equal(wanted->name, state->spec.services[service].before_switch);
-        (void)TEXT_COPY(run->from, mends_stray_region ? region_name(state, stray) : s->left);
+        uint32_t stray = find_stray_region(state, service, wanted);
+        (void)TEXT_COPY(run->from, stray != NONE_INDEX ? region_name(state, stray) : s->left);
     }
     s->records[runbook].missed_ms = 0;
     (void)TEXT_COPY(add_run_event(a, EVENT_RUN, run)->actor, run->actor);
@@ -282,6 +289,13 @@ enum core_error apply_run(struct apply *a) {
     }
     if (c->hold_until_ms != 0) {
         run_hold_moves(a, run, c->hold_until_ms);
+    } else if (state_has(a->state, FEATURE_MENDING_HOLDS) &&
+               a->state->override_count < OVERRIDE_MAX &&
+               find_stray_region(a->state, service, wanted) != NONE_INDEX) {
+        /* The runbook may restart the application, and no move excuses that outage now. */
+        uint64_t now_ms =
+            a->command->wall_ms > a->state->time_ms ? a->command->wall_ms : a->state->time_ms;
+        run_hold_moves(a, run, now_ms + wanted->timeout_ms);
     }
     return CORE_OK;
 }

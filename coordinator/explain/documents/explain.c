@@ -11,6 +11,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "core/errors.h"
+#include "core/move.h"
 #include "core/pending.h"
 #include "core/standing.h"
 #include "explain/checks.h"
@@ -28,6 +29,7 @@
 #include "explain/preview.h"
 #include "explain/replica_set.h"
 #include "explain/set_choices.h"
+#include "explain/waiting_steps.h"
 #include "explain/words.h"
 
 #define EVIDENCE_MAX 16
@@ -295,7 +297,9 @@ static bool offer_failover(const struct story *story, uint32_t to, const char *w
     if (story->is_down && outage_looks_down(story->facts, story->service, to)) {
         return false; /* don't move from one dead region to another */
     }
-    if (outage_standby_is_silent(story->facts, story->service, to)) {
+    if (outage_looks_down(story->facts, story->service, to)) {
+        words = "only if you know that the region is up, because it looks down";
+    } else if (outage_standby_is_silent(story->facts, story->service, to)) {
         words = "only if you know that the region is up, because its nodes are silent";
     }
     struct move_preview wanted = {.service = story->service, .to = to};
@@ -320,14 +324,17 @@ static void choices_of_open(const struct story *story, json_t *choices) {
         execution->phase != EXECUTION_CANCELLING) {
         document_offer_end(choices, "let the move go on", pause);
     }
-    /* Noctua never undoes a person's failover, even if its destination dies. */
-    bool is_stranded = is_down && execution->kind == EXECUTION_FAILOVER && !execution->automatic &&
-                       execution->phase != EXECUTION_CANCELLING &&
-                       standing_is_settled(standing_of(state, story->service, execution->from));
+    /* Noctua never undoes a person's failover, even if its destination dies or DNS fails. */
+    bool is_stranded =
+        is_move && move_is_persons_failover(execution) &&
+        (is_down ||
+         (course.has_switched && story->facts->waiting[story->service].for_ms >= STEP_LATE_MS)) &&
+        execution->phase != EXECUTION_CANCELLING &&
+        standing_is_settled(standing_of(state, story->service, execution->from));
     if (is_stranded) {
         document_offer(choices,
-                       "the old region is up, and the new one isn't. Stop the move between them, "
-                       "and explain shows the way back",
+                       "the old region is up, and users can't get to the new one. Stop the move "
+                       "between them, and explain shows the way back",
                        ADVICE(cancel, name));
     }
     if (!is_paused) {
@@ -421,8 +428,14 @@ static void choices_of_half_moved(const struct story *story, json_t *choices) {
      * and `to` are equal, it is a later operation, such as a repair. The direction of the move is
      * then no longer known, so the choices can't be labelled "continue" and "reverse". */
     bool knows_direction = s->execution.to != s->execution.from;
+    bool is_back_better =
+        knows_direction && (outage_looks_down(story->facts, story->service, s->execution.to) ||
+                            ending_suggests_return(story->facts->state, story->service));
+    if (is_back_better) {
+        (void)offer_failover(story, s->execution.from, "reverse", choices);
+    }
     (void)offer_failover(story, s->execution.to, knows_direction ? "continue" : "", choices);
-    if (knows_direction) {
+    if (knows_direction && !is_back_better) {
         (void)offer_failover(story, s->execution.from, "reverse", choices);
     }
 }

@@ -367,9 +367,10 @@ static void describe_hold(const struct course_context *context) {
                 course->has_switched ? "records follow" : "move goes on", context->to);
     if (context->reason == REASON_ERRORS) {
         concern_say(course->next, "is clearly better than %s", context->from);
-    } else if (context->reason == REASON_NO_DNS) {
+    } else if (context->reason == REASON_NO_DNS || context->reason == REASON_FEW_COPIES) {
         char at[CLOCK_TEXT_SIZE];
-        concern_say(course->next, "can get the users, or at %s if %s is still down",
+        concern_say(course->next, "%s, or at %s if %s is still down",
+                    context->reason == REASON_NO_DNS ? "can get the users" : "has them all",
                     document_clock_or_date(context->facts, context->s->ruling.certain_ms, at),
                     context->from);
     } else if (context->reason == REASON_RETURNED ||

@@ -11,6 +11,8 @@
 #include "explain/concern.h"
 #include "explain/past.h"
 #include "explain/words.h"
+#include "core/move.h"
+#include "core/standing.h"
 
 /* Returns the destination of the operation that replaced the move, or "" if the history no longer
  * has that operation. */
@@ -108,4 +110,13 @@ bool ending_left_half_moved(const struct state *state, uint32_t service) {
     const struct execution *execution = &s->execution;
     return s->half_moved && !(execution->has_stages && execution_is_open(execution) &&
                               find_replaced_move(state, s->name, execution->epoch) != NULL);
+}
+
+bool ending_suggests_return(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    const struct execution *execution = &s->execution;
+    return s->half_moved && execution->cancelled && execution->kind == EXECUTION_FAILOVER &&
+           execution->to == s->active && execution->from != s->active &&
+           move_users_region(s) == execution->from &&
+           standing_is_settled(standing_of(state, service, execution->from));
 }

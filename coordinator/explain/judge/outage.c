@@ -545,7 +545,10 @@ bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CON
             continue;
         }
         bool is_escape = move->kind == EXECUTION_SWITCHOVER && counts_switchovers;
-        if (is_escape && move->epoch == s->execution.epoch && move->result == RESULT_STOPPED) {
+        bool has_failed = move->ending == ENDING_UNDONE
+                              ? move->epoch + 1 == s->execution.epoch
+                              : move->epoch == s->execution.epoch && move->result == RESULT_STOPPED;
+        if (is_escape && has_failed) {
             concern_say(
                 text,
                 "the last switchover, to %s, has failed. Mend the cause before you order it again",

@@ -10,6 +10,7 @@
 #include "explain/concern.h"
 #include "explain/preview.h"
 #include "explain/words.h"
+#include "explain/ending.h"
 #include "explain/open_facts.h"
 
 #define BY_HAND ". Correct that first, in %s or in the spec"
@@ -46,10 +47,12 @@ static bool append_advised_command(const struct facts *facts, uint32_t service,
 /* Suggests an adoption, a repair, or an adoption followed by a repair, as the concern's command.
  * The flags `adopts` and `repairs` say which of the two are needed. An adoption restores a lost
  * fence, and a repair corrects the DNS records. If a needed operation would be refused, the
- * function suggests `noctuactl explain` instead. */
+ * function suggests `noctuactl explain` instead. It also does so if the repair would finish a move
+ * that a person has cancelled. */
 static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, bool adopts,
                                    bool repairs, struct concern *concern) {
-    if ((adopts && !append_advised_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
+    if ((repairs && ending_suggests_return(facts->state, service)) ||
+        (adopts && !append_advised_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
         (repairs && !append_advised_command(facts, service, EXECUTION_REPAIR, concern->command))) {
         concern_advise(concern, ADVICE(explain, facts->state->services[service].name));
     }

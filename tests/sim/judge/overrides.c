@@ -124,6 +124,16 @@ static void enter_run(struct judged *judged, const struct state *state,
     struct command_override veto = {.kind = OVERRIDE_VETO};
     veto.until_ms =
         command->kind == COMMAND_RUN ? command->run.hold_until_ms : command->slot.hold_until_ms;
+    uint32_t s = state_find_service(state, run->service);
+    const struct spec_service *spec = &state->spec.services[s];
+    uint32_t strays = (state->services[s].writable & ~(UINT32_C(1) << state->services[s].active)) |
+                      state->services[s].unfenced;
+    if (command->kind == COMMAND_RUN && strays != 0 &&
+        text_equal(run->runbook, spec->before_switch) && state_has(state, FEATURE_MENDING_HOLDS) &&
+        judged->override_count < OVERRIDE_MAX) {
+        veto.until_ms = (command->wall_ms > state->time_ms ? command->wall_ms : state->time_ms) +
+                        spec->runbooks[spec_find_runbook(spec, run->runbook)].timeout_ms;
+    }
     (void)TEXT_COPY(veto.service, run->service);
     if (veto.until_ms != 0) {
         enter(judged, state, &veto);

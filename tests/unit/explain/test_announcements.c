@@ -301,6 +301,37 @@ TEST(test_no_page_advises_a_cold_standby_whose_nodes_are_silent, SHOWN) {
                 "only if you know that the region is up, because its nodes are silent");
 }
 
+TEST(test_a_switchover_that_was_undone_is_not_advised_again, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    give_east_errors(ERRORS_MANY);
+    expect_page(ALARM_ERRORS, "noctuactl switchover");
+    begin_switchover(STEP_SWITCH);
+    pass((enum opinion_value[REGION_MAX]){OPINION_DEGRADED, OPINION_DOWN}, 160);
+    assert_int_equal(group_execution(&group)->turn, TURN_UNDO);
+    for (int turn = 0; turn < 3 && is_moving(&group); turn++) {
+        finish_runbook();
+        group_carry_out(&group);
+        pass(east_sick, 60);
+    }
+    expect_page(ALARM_ERRORS, "the last switchover, to us-west-2, has failed");
+}
+
+TEST(test_a_persons_failover_to_a_region_that_dies_has_a_way_back, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    carry_on_until(STEP_SWITCH);
+    finish_runbook();
+    pass(west_down, 160);
+    explain();
+    expect_text("choice_parts.0.command", "noctuactl cancel nocturnal --reason \"...\"");
+    assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
+    pass(west_down, 2);
+    explain();
+    expect_text("choice_parts.0.words", "reverse");
+    expect_text("choice_parts.1.words",
+                "only if you know that the region is up, because it looks down");
+}
+
 /* A phone shows about 100 characters, and the pager puts the cluster's name first. */
 static void expect_start(enum alarm alarm, const char *wrong, const char *next) {
     char start[100 - sizeof "nocturnal-prod:" + 1] = "";

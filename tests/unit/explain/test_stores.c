@@ -89,6 +89,35 @@ TEST(test_the_second_run_waits_for_the_end_of_the_move, SHOWN) {
     }
 }
 
+TEST(test_the_second_run_holds_moves_until_it_ends, SHOWN) {
+    for (uint32_t level = 4; level <= 5; level++) {
+        open_with(WITH_RUNBOOK);
+        begin_failover(east_down);
+        carry_on_until(STEP_SWITCH);
+        tell_of_program(RUN_STEP_STARTED);
+        tell_of_program(RUN_STEP_FAILED);
+        group_carry_out(&group);
+        group.state->feature_level = level;
+        struct command *command = group_new(COMMAND_RUN);
+        command->run = (struct command_run){
+            .service = "nocturnal", .runbook = "prepare", .spec_index = group.state->spec_index};
+        assert_int_equal(group_do(&group, command), CORE_OK);
+        const struct override *veto = state_override(group.state, OVERRIDE_VETO, "nocturnal", NULL);
+        assert_int_equal(veto == NULL ? 0 : veto->until_ms,
+                         level == 4 ? 0 : group.wall_ms + 600000);
+        command = group_new(COMMAND_RUN_STEP);
+        command->run_step = (struct command_run_step){
+            .number = group.state->applied_index, .phase = RUN_STEP_STARTED, .node_id = EU + 1};
+        uint64_t number = command->run_step.number;
+        assert_int_equal(group_do(&group, command), CORE_OK);
+        command = group_new(COMMAND_RUN_STEP);
+        command->run_step = (struct command_run_step){
+            .number = number, .phase = RUN_STEP_FAILED, .node_id = EU + 1};
+        assert_int_equal(group_do(&group, command), CORE_OK);
+        assert_null(state_override(group.state, OVERRIDE_VETO, "nocturnal", NULL));
+    }
+}
+
 TEST(test_an_unfinished_run_pages_unless_the_undo_is_quick, SHOWN) {
     const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
     open_with(WITH_RUNBOOK);
