@@ -46,7 +46,15 @@ static void end_run_with_detail(struct apply *a, struct run *run, enum run_phase
     run->asked_wall_ms = 0;
     run->ended_wall_ms = a->command->wall_ms;
     record_run_result(a, run);
+    uint32_t service = state_find_service(a->state, run->service);
+    uint32_t override_count = a->state->override_count;
     override_drop(a, run->number);
+    /* A run of `before_switch` has held moves. The probes need time to see its restart end. */
+    if (a->state->override_count < override_count && service != NONE_INDEX &&
+        state_has(a->state, FEATURE_MENDING_HOLDS) &&
+        text_equal(run->runbook, a->state->spec.services[service].before_switch)) {
+        unsuspect(a, service, WORDS_RESTARTED);
+    }
     (void)TEXT_COPY(add_run_event(a, EVENT_RUN_ENDED, run)->detail, words);
     before_switch_note_run(a, run);
 }
@@ -291,8 +299,11 @@ enum core_error apply_run(struct apply *a) {
         run_hold_moves(a, run, c->hold_until_ms);
     } else if (state_has(a->state, FEATURE_MENDING_HOLDS) &&
                a->state->override_count < OVERRIDE_MAX &&
-               find_stray_region(a->state, service, wanted) != NONE_INDEX) {
-        /* The runbook may restart the application, and no move excuses that outage now. */
+               find_stray_region(a->state, service, wanted) != NONE_INDEX &&
+               !execution_is_moving(&a->state->services[service].execution)) {
+        /* The runbook may restart the application, and no move excuses that outage now. During
+         * a move, the run would wait for the move, and the veto would keep that move from being
+         * undone. */
         uint64_t now_ms =
             a->command->wall_ms > a->state->time_ms ? a->command->wall_ms : a->state->time_ms;
         run_hold_moves(a, run, now_ms + wanted->timeout_ms);

@@ -27,6 +27,7 @@
 #define WORDS_NOT_ANSWERED "nobody answered within 24 hours"
 #define WORDS_LEFT_ALONE "the service was released"
 #define WORDS_SCHEDULE "schedule"
+#define WORDS_RESTARTED "its runbook may have restarted the application"
 #define WORDS_HOLDS "its runbook holds moves"
 #define WORDS_DISPLACED "stopped: it waited for a person, and a new run needed its place"
 #define WORDS_DECLARED_DEAD "its node was declared dead"

@@ -327,8 +327,9 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     /* Noctua never undoes a person's failover, even if its destination dies or DNS fails. */
     bool is_stranded =
         is_move && move_is_persons_failover(execution) &&
-        (is_down ||
-         (course.has_switched && story->facts->waiting[story->service].for_ms >= STEP_LATE_MS)) &&
+        (is_down || (course.has_switched &&
+                     move_users_region(&state->services[story->service]) == execution->from &&
+                     story->facts->waiting[story->service].for_ms >= STEP_LATE_MS)) &&
         execution->phase != EXECUTION_CANCELLING &&
         standing_is_settled(standing_of(state, story->service, execution->from));
     if (is_stranded) {

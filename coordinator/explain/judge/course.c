@@ -367,17 +367,23 @@ static void describe_hold(const struct course_context *context) {
                 course->has_switched ? "records follow" : "move goes on", context->to);
     if (context->reason == REASON_ERRORS) {
         concern_say(course->next, "is clearly better than %s", context->from);
-    } else if (context->reason == REASON_NO_DNS || context->reason == REASON_FEW_COPIES) {
-        char at[CLOCK_TEXT_SIZE];
-        concern_say(course->next, "%s, or at %s if %s is still down",
-                    context->reason == REASON_NO_DNS ? "can get the users" : "has them all",
-                    document_clock_or_date(context->facts, context->s->ruling.certain_ms, at),
-                    context->from);
+    } else if (context->reason == REASON_NO_DNS) {
+        concern_say(course->next, "can get the users");
+    } else if (context->reason == REASON_FEW_COPIES) {
+        concern_say(course->next, "has them all");
     } else if (context->reason == REASON_RETURNED ||
                (context->execution->automatic && !course->has_switched)) {
         concern_say(course->next, "has been up for %s", context->confirm);
     } else {
         concern_say(course->next, "is up");
+    }
+    bool awaits_death = context->reason == REASON_ERRORS || context->reason == REASON_NO_DNS ||
+                        context->reason == REASON_FEW_COPIES;
+    if (awaits_death && context->ruling != NULL && context->ruling->certain_ms != 0) {
+        char at[CLOCK_TEXT_SIZE];
+        concern_say(course->next, ", or at %s if %s is still down",
+                    document_clock_or_date(context->facts, context->ruling->certain_ms, at),
+                    context->from);
     }
     if (move_is_persons_failover(context->execution)) {
         concern_say(course->next, ". Noctua never gives up a person's failover");

@@ -129,6 +129,7 @@ static void enter_run(struct judged *judged, const struct state *state,
     uint32_t strays = (state->services[s].writable & ~(UINT32_C(1) << state->services[s].active)) |
                       state->services[s].unfenced;
     if (command->kind == COMMAND_RUN && strays != 0 &&
+        !execution_is_moving(&state->services[s].execution) &&
         text_equal(run->runbook, spec->before_switch) && state_has(state, FEATURE_MENDING_HOLDS) &&
         judged->override_count < OVERRIDE_MAX) {
         veto.until_ms = (command->wall_ms > state->time_ms ? command->wall_ms : state->time_ms) +

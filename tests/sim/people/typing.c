@@ -1,7 +1,7 @@
 /* The person on call in a night with --on-call, who types exactly the command of the newest page.
  * If that command only shows something, the person types the first choice of `explain`, unless that
- * choice is to wait. As docs/3am.md says, a move is stopped only if users are served, and the two
- * overrides that can lose data need more than a page's word.
+ * choice is to wait, or demands knowledge that Noctua lacks. As docs/3am.md says, a move is stopped
+ * only if users are served, and the two overrides that can lose data need more than a page's word.
  *
  * A command that Noctua still advises must be accepted. The score judges what follows. */
 #include <stdlib.h>
@@ -62,7 +62,9 @@ static bool ask_explain(struct typed *typed, const struct facts *facts) {
     json_t *explain = document_explain(facts, 0, NULL);
     const json_t *first = json_array_get(json_object_get(explain, "choice_parts"), 0);
     const char *command = json_string_value(json_object_get(first, "command"));
-    (void)TEXT_COPY(typed->line, command == NULL ? "" : command);
+    const char *words = json_string_value(json_object_get(first, "words"));
+    bool needs_knowledge = words != NULL && text_starts_with(words, "only if you know");
+    (void)TEXT_COPY(typed->line, command == NULL || needs_knowledge ? "" : command);
     json_decref(explain);
     typed->is_advised = true;
     split(typed);

@@ -110,12 +110,31 @@ TEST(test_the_second_run_holds_moves_until_it_ends, SHOWN) {
             .number = group.state->applied_index, .phase = RUN_STEP_STARTED, .node_id = EU + 1};
         uint64_t number = command->run_step.number;
         assert_int_equal(group_do(&group, command), CORE_OK);
+        if (level == 5) {
+            pass((enum opinion_value[REGION_MAX]){OPINION_UP, OPINION_DOWN}, 40);
+            assert_true(group_service(&group)->suspect.open);
+        }
         command = group_new(COMMAND_RUN_STEP);
         command->run_step = (struct command_run_step){
             .number = number, .phase = RUN_STEP_FAILED, .node_id = EU + 1};
         assert_int_equal(group_do(&group, command), CORE_OK);
         assert_null(state_override(group.state, OVERRIDE_VETO, "nocturnal", NULL));
+        assert_false(group_service(&group)->suspect.open);
     }
+}
+
+TEST(test_a_second_run_during_a_move_does_not_hold_its_undo, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    tell_of_program(RUN_STEP_STARTED);
+    tell_of_program(RUN_STEP_FAILED);
+    assert_true(is_moving(&group));
+    struct command *command = group_new(COMMAND_RUN);
+    command->run = (struct command_run){
+        .service = "nocturnal", .runbook = "prepare", .spec_index = group.state->spec_index};
+    assert_int_equal(group_do(&group, command), CORE_OK);
+    assert_null(state_override(group.state, OVERRIDE_VETO, "nocturnal", NULL));
 }
 
 TEST(test_an_unfinished_run_pages_unless_the_undo_is_quick, SHOWN) {

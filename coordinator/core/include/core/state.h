@@ -539,7 +539,8 @@ const struct spec_revision *state_find_revision(const struct state *state, uint6
 const struct override *state_override(const struct state *state, enum override_kind kind,
                                       const char *service, const char *region);
 /* Whether the override is a veto that an open run has set, rather than a person. A run sets such a
- * veto if its runbook has `moves: hold`, so that no move begins during the run. */
+ * veto if its runbook has `moves: hold`, or if it repeats `before_switch` for a store that may be
+ * writable. */
 bool override_is_of_run(const struct state *state, const struct override *held);
 /* Whether a person's veto is in force for the service, and was given after the entry with this log
  * index. */

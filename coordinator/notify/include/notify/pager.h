@@ -47,8 +47,8 @@ void pager_begin_again(struct pager *pager, const struct incident_key *key, cons
                        const char *services);
 /* Notes, in each round, that the incident calls on a person to act. A new text in an open incident
  * wakes nobody. So if such a call is new and has lasted a few seconds, receivers get the incident's
- * end, and then its beginning: a *wake*. A call is new if the incident has had none for two
- * minutes. Only the node that `leads` sends the end, or each node would wake the person.
+ * end, and then its beginning: a *wake*. A call is new if the incident has had no lasting one for
+ * two minutes. Only the node that `leads` sends the end, or each node would wake the person.
  *
  * Returns true if the caller must now pass the present text to pager_begin_again. */
 bool pager_note_call(struct pager *pager, const struct incident_key *key, bool leads);
