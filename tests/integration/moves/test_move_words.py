@@ -79,8 +79,17 @@ def test_the_page_about_a_writable_store_names_the_cure(group, world, receiver):
     serve(group, extra=SPEC)
     (group.directory / "fail").touch()
     world.region(f"{EAST}/http", "refuse")
-    page = wait_for_page(receiver, "store_writable")
+
+    def newest():
+        return ([{}] + [b for b in receiver.bodies("/hook") if b["alarm"] == "store_writable"])[-1]
+
+    def cure():
+        page = newest()
+        return page.get("action") == "trigger" and "; noctuactl run " in page["summary"] and page["summary"]
+
+    page = noctua.wait_until(cure, 60, "the page names the run, once the move has ended")
     assert f"writable in {EAST}" in page
     (group.directory / "fail").unlink()
     group.ctl(*page.split("; noctuactl ")[1].split(), "--yes")
-    wait_for_page(receiver, "store_writable", "resolve")
+    noctua.wait_until(lambda: "STORE WRITABLE" not in group.ctl("status", check=False).stdout, 40, "the run has ended")
+    noctua.wait_until(lambda: newest()["action"] == "resolve", 40, "the page is resolved")
