@@ -107,7 +107,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
     concern_advise(concern, ADVICE(explain, s->name));
     uint32_t to = find_better_standby(facts, service);
     bool has_move = move_holds_operation(s, EXECUTION_SWITCHOVER);
-    concern->outlook = to;
+    concern->outlook = has_move ? REGION_MAX : to;
     if (to == NONE_INDEX) {
         say_why_no_standby_helps(facts, service, concern);
     } else {
