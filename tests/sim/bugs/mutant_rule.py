@@ -200,7 +200,6 @@ RULE_MUTANTS = {
         "users are sent from one region that has never answered to the next",
         "j->ruling->trial_ms == 0;",
         "true;",
-        features="third-region,runbooks",
     ),
     "primary-can-always-return": clause(
         "a region to which the primary can't return still counts as answering",
