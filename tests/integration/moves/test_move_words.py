@@ -90,6 +90,15 @@ def test_the_page_about_a_writable_store_names_the_cure(group, world, receiver):
     page = noctua.wait_until(cure, 60, "the page names the run, once the move has ended")
     assert f"writable in {EAST}" in page
     (group.directory / "fail").unlink()
+    world.region(f"{EAST}/http", "up")
+    group.wait_for_health()
+    epoch = group.service()["epoch"]
+    (group.directory / f"hold-{WEST}").touch()
     group.ctl(*page.split("; noctuactl ")[1].split(), "--yes")
+    world.region(f"{WEST}/http", "refuse")  # the runbook restarts the application, for longer than `confirm`
+    assert "runbook prepare is running" in wait_for_page(receiver, "blocked")
+    world.region(f"{WEST}/http", "up")
+    (group.directory / f"hold-{WEST}").unlink()
     noctua.wait_until(lambda: "STORE WRITABLE" not in group.ctl("status", check=False).stdout, 40, "the run has ended")
     noctua.wait_until(lambda: newest()["action"] == "resolve", 40, "the page is resolved")
+    assert group.service()["epoch"] == epoch
