@@ -290,6 +290,7 @@ DEFINE_TABLE(service_table, struct service, service,
     ROW_NUMBER(struct service, unfenced_silent, (UINT64_C(1) << REGION_MAX) - 1),
     ROW_INDEX(struct service, successor),
     ROW_INDEX(struct service, incarnation),
+    ROW_TIME(struct service, former_lease_ms),
 );
 
 DEFINE_TABLE(override_table, struct override, override,

@@ -53,6 +53,7 @@ const struct task *task_beside(const struct task *task, uint32_t step) {
 void task_begin(struct task *task) {
     assert(!task->busy);
     task->busy = true;
+    task->begun_ms = executor_now(task->executor);
     task->executor->busy_count++;
 }
 
@@ -71,8 +72,11 @@ void task_end_in_trouble(struct task *task, const char *trouble) {
     (void)snprintf(task->trouble, sizeof task->trouble, "%s", trouble);
     (void)text_clean(task->trouble); /* a target's message may hold any bytes, or be cut anywhere */
     /* Add jitter, so that several zones of one account don't retry at the same moment. */
-    task_end(task,
-             (uint32_t)entropy_between(task->executor->options.entropy, delay_ms / 2, delay_ms));
+    delay_ms = (uint32_t)entropy_between(task->executor->options.entropy, delay_ms / 2, delay_ms);
+    /* A round that has waited for a timeout needs no further pause, in which the target might
+     * return unseen. */
+    bool has_waited = executor_now(task->executor) - task->begun_ms >= TASK_LONGEST_DELAY_MS;
+    task_end(task, has_waited ? 0 : delay_ms);
 }
 
 void task_propose(struct task *task, enum command_kind kind, const struct command_step *fields,

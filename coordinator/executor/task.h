@@ -79,8 +79,9 @@ struct task {
     uint32_t step;
     uint64_t term;
 
-    bool busy;        /* a read, a send or a proposal is under way */
-    uint64_t next_ms; /* the earliest CLOCK_BOOTTIME for the next round */
+    bool busy;         /* a read, a send or a proposal is under way */
+    uint64_t begun_ms; /* when the last round began */
+    uint64_t next_ms;  /* the earliest CLOCK_BOOTTIME for the next round */
     /* The pause (back-off) that follows if the next round fails. It grows with each failure. */
     uint32_t delay_ms;
 

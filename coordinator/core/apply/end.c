@@ -112,7 +112,12 @@ static void execution_end(struct apply *a, uint32_t service) {
         /* The execution has waited until all earlier leases ran out. That includes leases from an
          * older spec, which may have allowed longer ones. So the longest lease that can exist from
          * now on is the one that the current spec allows. */
-        s->longest_lease_ms = a->state->spec.services[service].policy.lease_ms;
+        uint64_t lease_ms = a->state->spec.services[service].policy.lease_ms;
+        if (state_has(a->state, FEATURE_SUCCESSORS) && s->longest_lease_ms > lease_ms &&
+            s->longest_lease_ms > s->former_lease_ms) {
+            s->former_lease_ms = s->longest_lease_ms;
+        }
+        s->longest_lease_ms = lease_ms;
     }
     if (execution->kind == EXECUTION_READMIT) {
         /* A readmission doesn't affect whether the service is half-moved. */

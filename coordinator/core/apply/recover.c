@@ -125,6 +125,8 @@ void service_give_up(struct apply *a, uint32_t service, uint64_t incarnation, ui
     struct service *s = &a->state->services[service];
     let_go(a, service, WORDS_SUPERSEDED);
     s->successor = incarnation;
+    /* The successor may come from a backup with an earlier spec, and grant that spec's leases. */
+    s->longest_lease_ms = larger(s->longest_lease_ms, s->former_lease_ms);
     /* Other groups may have used epochs that no fence shows, but none far ahead of the clock. The
      * last term keeps apart two groups that give the service up at the same time. */
     uint64_t seen = larger(larger(s->epoch, incarnation), within_jump(epoch)) + RECOVER_EPOCHS;

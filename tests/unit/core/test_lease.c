@@ -103,6 +103,22 @@ TEST(test_a_release, ADOPTED) {
     assert_int_equal(holder(group), WEST);
 }
 
+/* The successor may have been restored from a backup with an earlier spec. */
+TEST(test_taking_back_waits_for_the_longest_lease_of_any_earlier_spec, ADOPTED) {
+    struct group *group = *state;
+    assert_int_equal(set_lease(group, LENGTH_MS), CORE_OK);
+    assert_int_equal(set_lease(group, 0), CORE_OK);
+    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    group_carry_out(group);
+    assert_false(lease_must_run_out(group->state, 0, EAST));
+    struct command command = {.kind = COMMAND_SUPERSEDED};
+    command.superseded = (struct command_superseded){.spec_index = group->state->spec_index,
+                                                     .incarnation = group->state->incarnation + 1};
+    assert_int_equal(group_apply(group, &command), CORE_OK);
+    assert_true(lease_must_run_out(group->state, 0, WEST));
+    assert_int_equal(group_service(group)->longest_lease_ms, LENGTH_MS);
+}
+
 /* A shorter lease doesn't shorten the wait until one was outlasted. */
 TEST(test_a_shortened_lease, ADOPTED) {
     struct group *group = *state;

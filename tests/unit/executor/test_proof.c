@@ -41,6 +41,18 @@ TEST(test_lost_reply_touch_accepted_done, PLAYED) {
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
 }
 
+/* Until a read succeeds, nobody knows where the users are, and the API may return only briefly. */
+TEST(test_no_back_off_follows_a_read_that_timed_out, PLAYED) {
+    struct scene *scene = *state;
+    struct played_request *read = lose_reply(scene, true);
+    scene_pass_ms(scene, 15000);
+    scene_fail_read(scene, read, ERROR_TIMEOUT, "time-out");
+    scene_turn(scene);
+    scene_fail_read(scene, scene_read(scene), ERROR_IO, "refused");
+    scene_turn(scene);
+    assert_true(scene_is_quiet(scene));
+}
+
 /* Attempt 2 is refused because attempt 1 arrives late: one effect, and done. */
 TEST(test_a_late_request_lands_instead, PLAYED) {
     struct scene *scene = *state;

@@ -280,6 +280,8 @@ struct service {
     uint64_t successor;
     /* The incarnation with which the service was taken back, or 0. See service_incarnation. */
     uint64_t incarnation;
+    /* The highest value that `longest_lease_ms` had before a move lowered it. */
+    uint64_t former_lease_ms;
 };
 
 enum override_kind {
