@@ -247,6 +247,10 @@ struct run *run_begin(struct apply *a, uint32_t service, uint32_t runbook, uint3
         (void)TEXT_COPY(run->to, region_name(state, s->active));
         uint32_t stray = find_stray_region(state, service, wanted);
         (void)TEXT_COPY(run->from, stray != NONE_INDEX ? region_name(state, stray) : s->left);
+        /* The service may have been adopted in the region that its last move left. */
+        if (text_equal(run->from, run->to) && state_has(state, FEATURE_MENDING_HOLDS)) {
+            memset(run->from, 0, sizeof run->from);
+        }
     }
     s->records[runbook].missed_ms = 0;
     (void)TEXT_COPY(add_run_event(a, EVENT_RUN, run)->actor, run->actor);

@@ -101,7 +101,7 @@ static void judge_age(struct sim *sim, uint32_t zone, const struct fence *fence,
     uint32_t s = (uint32_t)(fence->service[3] - '1'); /* svc1, svc2 */
     const struct judged_service *kept = &sim->judged->services[s];
     bool is_owed = zone == PLACE_OF_OBJECT && is_latch_debt(kept, fence);
-    is_owed = is_owed || (zone < WORLD_ZONE_MAX && fence->incarnation < kept->unfenced[zone]);
+    is_owed = is_owed || fence->incarnation < kept->unfenced[zone];
     if (!fence->burnt && !on_nothing && !is_owed && fence->epoch < kept->switched_epoch) {
         sim_broken(sim, "nothing of an older epoch (13, 16)", "%s after epoch %llu had switched",
                    text, (unsigned long long)kept->switched_epoch);

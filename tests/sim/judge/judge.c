@@ -267,19 +267,25 @@ static bool switched_clean(const struct execution *execution) {
     return switched && settled;
 }
 
-/* While Route 53 fails, an adoption after a recovery switches without its fence. The lost group's
- * request may then still arrive. Once the zone has a newer fence, judge_chain rejects it. */
-static void note_unfenced_zones(struct sim *sim, const struct state *state, uint32_t s) {
+/* While a target fails, an adoption after a recovery switches without its fence
+ * there. The lost group's request may then still arrive. Once the target has a newer fence,
+ * judge_chain rejects that request. */
+static void note_unfenced_targets(struct sim *sim, const struct state *state, uint32_t s) {
     const struct execution *execution = &state->services[s].execution;
     struct judged_service *kept = &sim->judged->services[s];
-    if (!execution->after_recovery || !judged_has_switched(execution) ||
-        sim->truth.provider_failed_us + SIM_SECOND < kept->opened_us) {
+    if (!execution->after_recovery || !judged_has_switched(execution)) {
         return;
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        if (step->kind == STEP_ADOPT && step->zone < WORLD_ZONE_MAX && step->phase != STEP_DONE) {
-            kept->unfenced[step->zone] = state->incarnation;
+        bool is_of_set = step->zone == TARGET_NUMBER_OF_SET;
+        bool is_of_latch = step->zone == TARGET_NUMBER_OF_LATCH;
+        uint64_t failed_us = is_of_set ? sim->truth.set_failed_us : sim->truth.provider_failed_us;
+        bool fails = failed_us + SIM_SECOND >= kept->opened_us ||
+                     (is_of_latch && !judge_is_up(sim, LATCH_REGION));
+        uint32_t place = is_of_set ? WORLD_ZONE_MAX : is_of_latch ? PLACE_OF_OBJECT : step->zone;
+        if (step->kind == STEP_ADOPT && step->phase != STEP_DONE && fails) {
+            kept->unfenced[place] = state->incarnation;
         }
     }
 }
@@ -321,7 +327,7 @@ static void judge_steps(struct sim *sim, const struct state *state, uint32_t s) 
     if (switched_clean(execution)) {
         judged->services[s].switched_epoch = execution->epoch;
     }
-    note_unfenced_zones(sim, state, s);
+    note_unfenced_targets(sim, state, s);
     judge_latch_debts(sim, state, s);
     judge_order(sim, execution, s);
     judge_capacity(sim, state, s);

@@ -107,7 +107,7 @@ struct demand {
     enum { AWAITS_DECISION, AWAITS_SWITCH, AWAITS_USERS, AWAITS_END, AWAITS_NOTHING } phase;
     uint64_t since_us, end_us;
     uint64_t epoch; /* of the move, once it has switched */
-    bool is_redirected, is_overtaken;
+    bool awaits_turn, is_redirected, is_overtaken;
 };
 
 /* DNS answers the region that took over, in every zone. */
@@ -281,6 +281,15 @@ static void allow_for_restart(struct sim *sim, struct demand *demands, uint32_t 
     sim->last_failure.killed = node_state(killed) == NULL ? killed : NULL;
 }
 
+/* The destination's cluster has refused the copies, and the rule prefers a third region. */
+static bool lacks_copies_for_good(const struct state *state, uint32_t s) {
+    const struct service *service = &state->services[s];
+    const struct step *wait = execution_find_step(&service->execution, STEP_CAPACITY);
+    return wait != NULL && wait->cause == STEP_CAUSE_TOO_FEW &&
+           service->ruling.epoch == service->execution.epoch &&
+           service->ruling.reason == REASON_OUTRANKED;
+}
+
 static void await_moves(struct sim *sim, const struct look *before, uint32_t region) {
     struct demand demands[WORLD_SERVICE_MAX];
     uint32_t left = 0;
@@ -313,6 +322,10 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
                        state->services[s].execution.turn == TURN_REDIRECT) {
                 demand->is_redirected = true; /* a cold standby hasn't started */
                 demand->end_us = sim->now_us + switch_within_us(sim, s, &before->services[s]);
+            } else if (demand->phase == AWAITS_SWITCH && !demand->awaits_turn &&
+                       lacks_copies_for_good(state, s)) {
+                demand->awaits_turn = true; /* a redirection comes only after `confirm` */
+                demand->end_us += state->spec.services[s].policy.confirm_ms * SIM_MS;
             } else if (demand->phase == AWAITS_END && sim->last_failure.by_latch > 0) {
                 demand->end_us = sim->now_us + END_SLACK_MS * SIM_MS; /* Route 53 is still dead */
             } else if (sim->now_us >= demand->end_us) {

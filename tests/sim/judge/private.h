@@ -188,8 +188,8 @@ struct judged_service {
     uint64_t switched_epoch;            /* newest one that has switched, all debts settled before */
     struct fence latch_debts[DEBT_MAX]; /* the open debts at the latch */
     uint32_t latch_debt_count;
-    /* For each zone, the incarnation whose adoption switched without its fence there; else 0. */
-    uint64_t unfenced[WORLD_ZONE_MAX];
+    /* For each target, the incarnation whose adoption switched without its fence there; else 0. */
+    uint64_t unfenced[WORLD_TARGET_MAX];
     uint64_t opened_index, opened_epoch; /* of the last execution: its entry */
     uint64_t opened_us;                  /* when it was first seen */
     bool opened_at_users; /* the users were in its destination when the execution opened */
@@ -270,7 +270,8 @@ struct judged {
     uint64_t slots_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* dealt with last; 0: none */
     uint64_t begun_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* the last that began a run, at level 3 */
     uint64_t slots_begun, slots_missed;
-    struct eids run_steps;                  /* that have started, by the log */
+    uint64_t shown_ms;     /* the latest time that a majority of clocks has ever shown */
+    struct eids run_steps; /* that have started, by the log */
     uint64_t served_us[WORLD_SERVICE_MAX];  /* users of that service, last */
     uint64_t hindered_us[WORLD_REGION_MAX]; /* a cluster's API last failed, or said that no more
                                              * copies come */

@@ -8,6 +8,7 @@
 
 #define CLOCKS_APART_MS 5000     /* that still agree */
 #define DEALT_WITHIN_MS 30000    /* with everything well */
+#define MISSED_MOST 1000         /* that one event counts */
 #define SLOT_LATE_MOST_MS 600000 /* docs/topics/runbooks.md */
 
 static bool is_slot(const struct spec_schedule *schedule, uint64_t slot_ms) {
@@ -74,7 +75,7 @@ static void judge_missed(struct sim *sim, const struct state *state,
     }
     const struct event *event = judged_find_event(state, EVENT_RUN_MISSED);
     uint64_t recorded = event == NULL ? 0 : event->value;
-    if (recorded != missed) {
+    if (recorded != (missed < MISSED_MOST ? missed : MISSED_MOST)) {
         sim_broken(sim, "a missed slot is recorded (29)", "%s: %llu of %llu", c->runbook,
                    (unsigned long long)recorded, (unsigned long long)missed);
     }
@@ -98,7 +99,7 @@ static void judge_slot(struct sim *sim, const struct state *state, const struct 
                    (unsigned long long)c->slot_ms);
     }
     /* By the clocks that nodes have shown; or in truth, as a leader reckons a silent node's. */
-    uint64_t shown_ms = judged_majority_clock_ms(sim, state);
+    uint64_t shown_ms = sim->judged->shown_ms;
     uint64_t latest_ms = (shown_ms > true_ms(sim) ? shown_ms : true_ms(sim)) + CLOCKS_APART_MS;
     if (!is_slot(&runbook->schedule, c->slot_ms) || c->slot_ms > latest_ms) {
         sim_broken(sim, "a slot is at its time (29)", "%s of %llu", c->runbook,
@@ -120,6 +121,9 @@ static void judge_slot(struct sim *sim, const struct state *state, const struct 
 }
 
 void judge_slots(struct sim *sim, const struct state *state, const struct command *command) {
+    /* A leader may have proposed the entry before the group's members changed. */
+    uint64_t shown_ms = judged_majority_clock_ms(sim, state);
+    sim->judged->shown_ms = shown_ms > sim->judged->shown_ms ? shown_ms : sim->judged->shown_ms;
     bool begun = state_find_run(state, state->applied_index) != NULL;
     for (uint32_t s = 0; s < state->spec.service_count && s < WORLD_SERVICE_MAX; s++) {
         const struct spec_service *service = &state->spec.services[s];

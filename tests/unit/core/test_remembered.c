@@ -121,6 +121,18 @@ TEST(test_an_adoption_forgets_all_regions, PLAY) {
     assert_int_equal(group_service(group)->writable, 0);
 }
 
+/* The runbook would make the only writable store read-only. */
+TEST(test_a_run_never_leaves_the_region_in_which_the_service_was_adopted_again, PLAY) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    play_finish_run(group, begin_move(group, EXECUTION_SWITCHOVER, WEST));
+    play_on(group);
+    group->state->services[0].adopted = false;
+    group->state->services[0].active = NONE_INDEX;
+    play_order(group, EXECUTION_ADOPT, EAST);
+    play_on(group);
+    assert_runs_for(group_start_run(group, "prepare"), "", "us-east-1");
+}
+
 TEST(test_a_spec_without_the_runbook_forgets_all_regions, PLAY) {
     struct group *group = open_cancelled(0);
     struct spec *spec = play_spec(group);
