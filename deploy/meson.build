@@ -36,7 +36,7 @@ foreach folder : ['helm', 'knot', 'nocturnal']
 endforeach
 # File by file, because a folder in which Terraform has run also holds its state and a group's keys.
 install_data(
-  'terraform/.gitignore',
+  'terraform/example/.gitignore',
   'terraform/example/main.tf',
   'terraform/example/needs.json',
   'terraform/example/network.tf',

@@ -164,13 +164,21 @@ bool move_may_be_replaced(const struct service *service) {
                                              execution_find_step(execution, STEP_FORCE) == NULL));
 }
 
+bool move_has_left_dead_region(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    uint32_t users = move_users_region(s);
+    return execution_is_open(&s->execution) && users != s->active &&
+           standing_of(state, service, users) == STANDING_DEAD;
+}
+
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     if (!execution->is_ruled) {
         return level4_may_turn_to(state, service, region);
     }
-    bool has_evidence = execution->has_evidence && execution_is_open(execution);
+    bool has_evidence = (execution->has_evidence && execution_is_open(execution)) ||
+                        move_has_left_dead_region(state, service);
     return move_may_be_replaced(s) && (move_is_leaving(s) || !move_has_switched(execution)) &&
            region != execution->to && spec_may_serve(&state->spec, service, region) &&
            (has_evidence || region == move_users_region(s) || region == s->active);

@@ -1,6 +1,6 @@
 # The machines of a Noctua group, with their addresses, firewalls and IAM role: docs/topics/aws.md.
 #
-# The module never sees a private key or a secret. It writes install.sh, which sends those by ssh.
+# The module never sees a private key or a secret. It writes install-NAME.sh, which sends those by ssh.
 #
 # It has no data sources. Terraform reads them even with -refresh=false, so one dead region would block every plan.
 
@@ -105,7 +105,7 @@ module "node" {
   name              = "${local.prefix}-${each.key}"
   region            = each.value.region
   ami               = each.value.ami
-  protected         = each.value.protected
+  protected         = each.value.protected && !var.discard
   instance_type     = var.instance_type
   ssh_public_key    = var.ssh_public_key
   instance_profile  = aws_iam_instance_profile.nodes.name
@@ -125,7 +125,7 @@ module "node" {
 
 # The script uses nothing of ./node, so it is also written by an apply that fails in a dead region.
 resource "local_file" "install" {
-  filename        = "${path.root}/install.sh"
+  filename        = "${path.root}/install-${var.name}.sh"
   file_permission = "0755"
   content = templatefile("${path.module}/install.sh.tftpl", {
     group = var.name

@@ -3,6 +3,11 @@ output "addresses" {
   value       = local.addresses
 }
 
+output "private_addresses" {
+  description = "Each node's address inside its VPC, which private targets see."
+  value       = { for name, interface in aws_network_interface.node : name => interface.private_ip }
+}
+
 output "security_groups" {
   description = "Each node's security group."
   value       = { for name, group in aws_security_group.node : name => group.id }

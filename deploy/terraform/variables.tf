@@ -12,7 +12,7 @@ variable "nodes" {
   description = <<-END
     The nodes, by name. In the spec that `noctuactl init` writes, the first name in alphabetical order is in the
     service's home, and the second in its standby. `ami` is a Debian image, and counts only for a new machine.
-    Only a machine with `protected = false` can be terminated.
+    Only a machine with `protected = false` can be terminated, and only one entry may say so.
   END
   type = map(object({
     region    = string
@@ -28,9 +28,20 @@ variable "nodes" {
   }
 
   validation {
+    condition     = length([for node in values(var.nodes) : node if !node.protected]) <= 1
+    error_message = "Only one node may have `protected = false`, so that no mistake costs the quorum. Remove one node at a time, or see `discard`."
+  }
+
+  validation {
     condition     = alltrue([for name in keys(var.nodes) : can(regex("^[a-z][a-z0-9-]{0,30}$", name))])
     error_message = "A node's name must start with a letter, and have at most 31 lowercase letters, digits and hyphens."
   }
+}
+
+variable "discard" {
+  description = "Lifts the protection of all machines, before `destroy`. Give it only with -var, so that the next apply protects them again."
+  type        = bool
+  default     = false
 }
 
 variable "operators" {
@@ -57,6 +68,7 @@ variable "pollers" {
 variable "ssh_public_key" {
   description = "The public key for the user admin. It counts only for a new machine."
   type        = string
+  sensitive   = true # so that the error about a private key doesn't print it
 
   validation {
     condition     = can(regex("^ssh-(ed25519|rsa) [^\\n]+\\s*$", var.ssh_public_key))

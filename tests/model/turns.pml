@@ -100,7 +100,7 @@ bool has_switched, has_cut_over, may_lapse, has_evidence, is_exempt;
 bool flag; byte kept; /* used within one event */
 
 /* Ghosts. */
-bool is_confirmed;   /* DECIDE has proved a failure of the users' region, and moves have been open since */
+bool is_confirmed;   /* DECIDE or a death has proved a failure of the users' region, and moves have been open since */
 bool leaves_living;  /* the open move is Noctua's, and leaves a users' region that wasn't dead when it was opened */
 byte arrivals;       /* automatic ones, since `cooldown` was last over */
 byte tries;          /* cut-overs of such moves, since users moved, a person cancelled, or one was forgotten */
@@ -119,9 +119,11 @@ byte tries;          /* cut-overs of such moves, since users moved, a person can
 
 #define MAY_BE_REPLACED ((IS_AUTOMATIC && !may_lapse) || (kind == SWITCHOVER && !half_moved) || \
                          (kind == PERSONS_FAILOVER && !RULE(PERSON_STANDS)))
+#define HAS_LEFT_DEAD_REGION (IS_OPEN && users != active_region && standing[users] == DEAD)
 #define MAY_TURN_TO(r) ((takeover_lapsed && ((r) == users || !RULE(LAPSE_SPENDS_EVIDENCE))) || \
                         (MAY_BE_REPLACED && (IS_LEAVING || !has_switched || !RULE(EVIDENCE_IS_SPENT)) && (r) != to && \
-                         ((r) == users || (r) == active_region || has_evidence || !RULE(EVIDENCE))))
+                         ((r) == users || (r) == active_region || has_evidence || HAS_LEFT_DEAD_REGION || \
+                          !RULE(EVIDENCE))))
 #define ONLY_ENDS(r) (IS_OPEN && (r) == active_region && (r) == users && !LEAVES_PARTS)
 
 #define IN_MAINTENANCE(r) (override == MAINTENANCE && maintained == (r))
@@ -183,10 +185,12 @@ inline start_step() {
 inline replace(r) {
     printf("LOG TURN to region %d\n", r);
     CLAIM(persons_failover_stands, kind != PERSONS_FAILOVER);
+    flag = r != users && r != active_region;
+    is_confirmed = is_confirmed || (flag && standing[users] == DEAD);
     CLAIM(leaving_has_evidence, r == users || r == active_region || is_confirmed);
     CLAIM(replacement_obeys_overrides, ALLOWS(r) && !IN_MAINTENANCE(users));
     CLAIM(replacement_is_approved, !HAS(ADVISE) || approved_to == r);
-    kept = has_evidence + 2 * is_exempt;
+    kept = (has_evidence || flag) + 2 * is_exempt; flag = false;
     open((r == users -> UNDOING : FAILOVER), r);
     has_evidence = kept & 1; is_exempt = kept >> 1; kept = 0
 }

@@ -200,12 +200,18 @@ def test_the_drill_moves_the_record_and_pages(cloud):
 
 
 def test_the_script_shows_host_keys_and_can_be_repeated(cloud):
-    assert cloud.screens["./install.sh"].count("SHA256:of-the-console") == 3
+    assert cloud.screens["./install-nocturnal.sh"].count("SHA256:of-the-console") == 3
     main_process = f"ssh admin@{cloud.machines['n1']['address']} systemctl show --property=MainPID noctuad"
     before = cloud.type(main_process)
-    script, = [command for command in COMMANDS if command.startswith("./install.sh")]
+    script, = [command for command in COMMANDS if command.startswith("./install-nocturnal.sh")]
     assert "n1 runs." in cloud.type(script)
     assert cloud.type(main_process) == before
+
+
+def test_the_script_refuses_the_bundles_of_an_earlier_group(cloud):
+    address = cloud.machines["n1"]["address"]
+    cloud.type(f"sed 's/{address}/{STRANGER}/' install-nocturnal.sh > ~/later.sh")
+    assert "made for another address" in cloud.type("sh ~/later.sh ~/noctua_*.deb", 2)
 
 
 def test_the_firewall_admits_only_the_operator(cloud):
@@ -221,10 +227,11 @@ def test_the_firewall_admits_only_the_operator(cloud):
 def test_git_gets_no_key_and_the_job_for_ci_finds_stale_needs(cloud):
     job, = manual.examples(manual.section(PAGE, "Check the spec in CI"), "sh")
     (HOME / "job").write_text(job)
-    cloud.type("git init -q .. && git add . && "
+    cloud.type("git init -q && git add . && "
                "git -c user.name=a -c user.email=a@b commit -qm spec && git update-ref refs/remotes/origin/main HEAD")
     assert cloud.type("git ls-files | cat").split() == [
-        ".terraform.lock.hcl", "main.tf", "needs.json", "network.tf", "nocturnal/spec.yaml"]
+        ".gitignore", ".terraform.lock.hcl", "main.tf", "needs.json", "network.tf", "nocturnal/.gitignore",
+        "nocturnal/spec.yaml"]
     for edit, status, words in [("s/mode: observe/mode: auto/", 0, "auto"), ("s/zone: /&Z/", 1, "hostedzone/"),
                                 ("s/mode: observe/mode: never/", 2, "never")]:
         assert words in cloud.type(f"git checkout -q .; sed -i '{edit}' nocturnal/spec.yaml; sh ~/job", status)

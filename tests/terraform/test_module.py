@@ -216,7 +216,7 @@ def test_a_node_is_replaced_while_its_region_and_iam_are_dead(example):
     machines = example.seen()
     assert links(machines) == all_pairs("n1", "n2", "n3", "n4") - {("n1", "n4")}
     assert machines["n4"]["routed"] and machines["n4"]["policies"] == example.before["n1"]["policies"]
-    assert f"n4,us-east-2,{machines['n4']['address']}" in (example.folder / "install.sh").read_text()
+    assert f"n4,us-east-2,{machines['n4']['address']}" in (example.folder / "install-nocturnal.sh").read_text()
 
     example.account.gateway.dead = set()
     example.edit(N1, unprotected(N1))
@@ -239,14 +239,13 @@ def test_a_private_group_can_be_made_and_destroyed(tmp_path):
         example.set("public = false")
         example.edit('"10.76.0.0/24"', 'cidrsubnet("10.76.0.0/16", 8, index(sort(local.regions), each.key))',
                      "network.tf")
-        for entry in (N1, N2, N3):
-            example.edit(entry, unprotected(entry))
         example.apply()
         machines = example.seen()
         assert links(machines, "private") == all_pairs("n1", "n2", "n3")
         for name, machine in machines.items():
             assert machine["address"] is None and machine["policies"] == []
-            assert f"{name},{machine['region']},{machine['private']}" in (example.folder / "install.sh").read_text()
+            assert f"{name},{machine['region']},{machine['private']}" in (example.folder / "install-nocturnal.sh").read_text()
+        example.apply("-var=discard=true")
         example.tofu("destroy", "-auto-approve")
         assert account.machines() == {}
     finally:

@@ -81,6 +81,8 @@ def test_values_at_the_limits_are_accepted(tmp_path):
 
 @pytest.mark.parametrize("words, change", [
     ("three regions", {"nodes": nodes("a", "b", "b")}),
+    ("Only one node", {"nodes": {name: {**node, "protected": name == "n0"}
+                                 for name, node in nodes("a", "b", "c").items()}}),
     ("The name must", {"name": "it's"}),
     ("A node's name must", {"nodes": {f"{name},": node for name, node in nodes("a", "b", "c").items()}}),
     ("at least one IPv4 network", {"operators": []}),
@@ -95,3 +97,4 @@ def test_values_at_the_limits_are_accepted(tmp_path):
 def test_a_wrong_value_is_refused(tmp_path, words, change):
     done = plan_variables(tmp_path, **change)
     assert done.returncode == 1 and done.stderr.count("Error:") == 1 and words in " ".join(done.stderr.split())
+    assert "PRIVATE KEY" not in done.stdout + done.stderr

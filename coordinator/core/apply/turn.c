@@ -119,7 +119,9 @@ static void replace_move(struct apply *a) {
     struct service *s = &a->state->services[c->service];
     struct execution *execution = &s->execution;
     bool undoes = c->to == move_users_region(s);
-    bool has_evidence = execution->has_evidence && execution_is_open(execution);
+    /* move_may_turn_to allows a third region only with evidence. */
+    bool has_evidence = (execution->has_evidence && execution_is_open(execution)) ||
+                        (!undoes && c->to != s->active);
     bool is_counted = execution->is_counted;
     bool of_errors = execution->of_errors;
     if (execution->result == RESULT_LAPSED) {

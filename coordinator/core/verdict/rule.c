@@ -429,10 +429,12 @@ static enum reason lack_of(const struct judging *j, uint32_t r) {
  * reason why each region that was considered is ruled out. The spec's order breaks ties. */
 static uint32_t choose(const struct judging *j, enum reason lacks[REGION_MAX]) {
     uint32_t best = NONE_INDEX;
+    bool has_one_candidate =
+        j->move->mover == MOVER_ORDER && !(j->is_lost && j->move->has_left_dead_region);
     memset(lacks, 0, REGION_MAX * sizeof lacks[0]);
     for (uint32_t i = 0; i < j->is->order_count; i++) {
         uint32_t r = j->is->order[i];
-        if (r == j->is->users || (j->move->mover == MOVER_ORDER && r != j->move->ordered)) {
+        if (r == j->is->users || (has_one_candidate && r != j->move->ordered)) {
             continue;
         }
         lacks[r] = lack_of(j, r);

@@ -282,6 +282,7 @@ static void read_move(const struct reading *r, struct situation *is) {
                   : move_may_be_replaced(r->s) ? MOVER_ORDER
                                                : MOVER_PERSON;
     move->ordered = execution->turn == TURN_UNDO ? r->s->active : execution->to;
+    move->has_left_dead_region = move_has_left_dead_region(r->state, r->service);
     move->epoch = execution->epoch;
     move->to = execution->to;
     move->has_lapsed = !execution_is_open(execution);

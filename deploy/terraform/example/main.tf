@@ -1,13 +1,12 @@
 # A group of three in an empty AWS account: docs/topics/aws.md. Edit the values in `locals`.
 #
-# Give this configuration a state of its own, stored outside the active region. Keep needs.json and the spec in
-# version control with it.
+# Keep needs.json and the spec in version control with this configuration.
 
 locals {
   name           = "nocturnal"
   operators      = ["198.51.100.7/32"] # the public addresses of your workstations
   ssh_public_key = file("~/.ssh/id_ed25519.pub")
-  debian         = 13 # the release that you built the package on
+  debian         = 13 # the release that you built the package on, for amd64
 
   # The service's home, its standby, and the witness. Before you remove a node, apply `protected = false` for it.
   nodes = {
@@ -15,6 +14,9 @@ locals {
     n2 = { region = "us-west-2" }
     n3 = { region = "eu-west-1" }
   }
+
+  # For a region in which your account lacks the zone "a", such as { us-west-1 = "us-west-1b" }.
+  zones = {}
 }
 
 variable "dead_region" {
@@ -23,7 +25,20 @@ variable "dead_region" {
   default     = ""
 }
 
+variable "discard" {
+  description = "Lifts the protection of all machines, before `destroy`."
+  type        = bool
+  default     = false
+}
+
 terraform {
+  # Give this configuration a state of its own, stored outside the active region.
+  # backend "s3" {
+  #   region = "eu-west-1"
+  #   bucket = "YOUR-BUCKET"
+  #   key    = "noctua.tfstate"
+  # }
+
   required_providers {
     aws = { source = "hashicorp/aws" }
   }
@@ -54,6 +69,7 @@ module "noctua" {
   name           = local.name
   operators      = local.operators
   ssh_public_key = local.ssh_public_key
+  discard        = var.discard
   needs          = file("${path.module}/needs.json")
 
   nodes = {
@@ -68,6 +84,10 @@ module "noctua" {
 
 output "addresses" {
   value = module.noctua.addresses
+}
+
+output "private_addresses" {
+  value = module.noctua.private_addresses
 }
 
 output "role_arn" {

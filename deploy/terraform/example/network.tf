@@ -16,7 +16,7 @@ resource "aws_vpc" "this" {
 resource "aws_subnet" "this" {
   for_each          = local.regions
   region            = each.key
-  availability_zone = "${each.key}a"
+  availability_zone = lookup(local.zones, each.key, "${each.key}a")
   vpc_id            = aws_vpc.this[each.key].id
   cidr_block        = aws_vpc.this[each.key].cidr_block
 }

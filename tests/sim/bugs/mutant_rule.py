@@ -37,6 +37,11 @@ RULE_MUTANTS = {
         features="steer-config,lease,errors",
     ),
     # 2. Candidates are ranked.
+    "switchover-keeps-one-candidate": clause(
+        "users stay in a dead region although a third region could get them from a switchover",
+        "!(j->is_lost && j->move->has_left_dead_region);",
+        "true;",
+    ),
     "gates-ignored": clause(
         "a destination stays a candidate when a gate closes",
         "{region->gate, region->gate != REASON_NONE},",

@@ -194,7 +194,8 @@ void judge_turn(struct sim *sim, const struct state *state, uint32_t s) {
                    undoes ? "undone" : "redirected");
     }
     bool needs_evidence = !undoes && execution->to != old->active;
-    if (needs_evidence && !(execution->is_ruled ? old->has_evidence : kept->open.automatic)) {
+    if (needs_evidence && !(execution->is_ruled ? old->has_evidence || old->has_left_dead_region
+                                                : kept->open.automatic)) {
         sim_broken(sim, EVIDENCE, "%s: no failure was confirmed, and epoch %llu leads to %s",
                    service->name, (unsigned long long)execution->epoch,
                    world_regions[execution->to]);
@@ -227,6 +228,8 @@ void judge_note_move(struct sim *sim, const struct state *state, uint32_t s) {
     bool is_open = execution_is_open(execution);
     if (execution->decide_index == state->applied_index && !judged_is_turn(execution)) {
         move->has_evidence = execution->automatic && execution->kind == EXECUTION_FAILOVER;
+    } else if (execution->decide_index == state->applied_index && move->has_left_dead_region) {
+        move->has_evidence |= execution->to != move->users && execution->to != move->active;
     }
     if (kept->open_index == execution->decide_index && !is_open && execution->has_stages &&
         execution->withdrawn) {
@@ -234,6 +237,9 @@ void judge_note_move(struct sim *sim, const struct state *state, uint32_t s) {
     }
     note_users(sim, state, s);
     move->has_evidence = move->has_evidence && is_open;
+    move->has_left_dead_region = is_open && move->users != service->active &&
+                                 move->users < REGION_MAX &&
+                                 standing_of(state, s, move->users) == STANDING_DEAD;
     move->is_replaceable = is_replaceable(service);
     move->has_lapsed_takeover =
         execution->is_ruled && execution->result == RESULT_LAPSED && service->half_moved;

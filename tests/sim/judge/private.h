@@ -172,7 +172,9 @@ struct judged_pace {
 struct judged_move {
     uint32_t users; /* the region to which Noctua has last sent them */
     uint32_t active, to;
-    bool has_evidence; /* DECIDE began it, or a move that it replaces */
+    bool has_evidence;         /* DECIDE began it, or a move that it replaces */
+    bool has_left_dead_region; /* it has switched, and the users are still in a region that is dead
+                                */
     bool is_replaceable, has_switched, has_stages;
     bool has_lapsed_takeover; /* it replaced another move, and then lapsed */
 };

@@ -75,6 +75,15 @@ TEST(test_the_undo_of_a_switchover_turns_back_if_the_users_region_dies) {
     EXPECT_TURN(WEST, DOWN, 0);
 }
 
+TEST(test_a_switchover_that_has_left_users_in_a_dead_region_may_go_to_a_third) {
+    begin(MOVER_ORDER, STANDING_DEAD);
+    promote();
+    is.regions[WEST].can_get_users = false;
+    EXPECT(WEST, ALL, NONE);
+    is.move.has_left_dead_region = true;
+    EXPECT_TURN(NORTH, OUTRANKED, CONFIRM_MS);
+}
+
 TEST(test_a_region_whose_members_have_died_has_no_excuse) {
     begin(MOVER_ORDER, STANDING_WELL);
     judge();

@@ -184,6 +184,18 @@ TEST(test_a_switchover_and_its_undo_turn_only_back, PLAY) {
     assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
 }
 
+/* No suspicion can begin, because the dead region is no longer the active one. */
+TEST(test_the_death_of_the_users_region_after_a_switch_is_evidence, PLAY) {
+    struct group *group = play_open(WITH_MORE_REGIONS);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
+    play_kill(group, EAST);
+    assert_int_equal(play_turn(group, NORTH), CORE_OK);
+    assert_true(group_execution(group)->has_evidence);
+}
+
 TEST(test_evidence_passes_from_turn_to_turn, PLAY) {
     struct group *group = play_open(WITH_MORE_REGIONS);
     play_failover(group);

@@ -325,7 +325,8 @@ struct execution {
      * chooses another region, the users' region is lost, or the destination's errors turn into
      * something else. */
     bool is_turn_rejected;
-    /* True if DECIDE has confirmed a failure for this move, or for the move that it replaces. */
+    /* True if DECIDE or TURN has confirmed a failure for this move, or for the move that it
+     * replaces. */
     bool has_evidence;
     /* True for an undo out of a living region that has been active. It moves the data as carefully
      * as a switchover does. */

@@ -40,6 +40,9 @@ bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t r
 bool move_may_be_replaced(const struct service *service);
 /* Whether the move still has to take the users or the active region away from where they are. */
 bool move_is_leaving(const struct service *service);
+/* Whether the open move has switched away from the users' region, and that region is now dead. That
+ * counts as a confirmed failure, because only the active region can be suspected. */
+bool move_has_left_dead_region(const struct state *state, uint32_t service);
 /* Whether a TURN entry may lead to the region, if its gates pass. Only a move that rests on a
  * confirmed failure may turn to a region that is neither the users' nor the active one. */
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region);

@@ -43,7 +43,8 @@ enum mover {
      * such a failover. The rule may end it, undo it, or redirect it to any other region. */
     MOVER_NOCTUA,
     /* A switchover that a person or a schedule has ordered, or the undo of such a switchover. The
-     * rule may end or undo the switchover, but may not redirect it to a third region. */
+     * rule may end or undo the switchover, but may redirect it to a third region only after its
+     * switch, and only from a dead region. */
     MOVER_ORDER,
     /* A move whose destination the rule never changes, such as a person's failover. */
     MOVER_PERSON
@@ -58,6 +59,7 @@ struct move_facts {
      * service, apart from leaving it where the users are. This is the switchover's destination, or
      * the active region while the switchover is being undone. */
     uint32_t ordered;
+    bool has_left_dead_region; /* see move_has_left_dead_region; every region is then a candidate */
     uint32_t skipped_gates;
     /* The move has lapsed (it was dropped before it sent anything), but it had replaced an earlier
      * move. Parts of the service are still where that earlier move left them. */
