@@ -281,11 +281,11 @@ static void allow_for_restart(struct sim *sim, struct demand *demands, uint32_t 
     sim->last_failure.killed = node_state(killed) == NULL ? killed : NULL;
 }
 
-/* The destination's cluster has refused the copies, and the rule prefers a third region. */
+/* The wait for the destination's copies has ended in vain, and the rule prefers a third region. */
 static bool lacks_copies_for_good(const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct step *wait = execution_find_step(&service->execution, STEP_CAPACITY);
-    return wait != NULL && wait->cause == STEP_CAUSE_TOO_FEW &&
+    return wait != NULL && step_is_ended(wait->phase) &&
            service->ruling.epoch == service->execution.epoch &&
            service->ruling.reason == REASON_OUTRANKED;
 }
