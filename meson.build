@@ -131,6 +131,7 @@ raft_dep = declare_dependency(
 subdir('proto')
 subdir('coordinator')
 subdir('client')
+subdir('hold')
 subdir('deploy')
 subdir('tests')
 

@@ -214,6 +214,9 @@ static void append_head(struct http_connection *connection, const struct http_sc
     if (!answer->stream) {
         append_number_line(head, "Content-Length: ", body_bytes);
     }
+    if (answer->has_lease_length) {
+        append_number_line(head, "Noctua-Lease-Ms: ", answer->lease_length_ms);
+    }
     const struct view *view = scene->view;
     if (view != NULL) {
         append_number_line(head, "Noctua-Applied-Index: ", view->applied_index);

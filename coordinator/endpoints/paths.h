@@ -64,6 +64,8 @@ struct http_answer {
     /* For /lease, the time between two renewals of the lease while it is polled. It is 0 for other
      * paths, and if the lease isn't to be renewed. */
     uint64_t lease_ask_ms;
+    bool has_lease_length; /* for /lease: the spec's `lease`, which is 0 if the service has none */
+    uint64_t lease_length_ms;
     uint32_t service, region; /* of the polled lease, as indexes in the view */
     uint32_t page;
 };

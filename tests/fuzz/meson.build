@@ -45,6 +45,7 @@ fuzz_targets = {
   'fence': {},
   'frame': {},
   'hello': {},
+  'hold': {'sources': '../../hold/answer.c'},
   'http': {'dependencies': [endpoints_dep, http_parser_dep]},
   'incidents': {},
   'kubeconfig': {},

@@ -1,0 +1,183 @@
+/* Asks the nodes for the lease. Each node has a thread, so that a node or a name lookup that hangs
+ * delays nothing else. No thread holds the mutex while it waits. */
+#include <errno.h>
+#include <inttypes.h>
+#include <netdb.h>
+#include <nss.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "hold.h"
+
+#define POLL_EVERY_MS 1000
+/* A node asks the leader only when it is polled, so its first answer after a pause is 503. */
+#define FIRST_POLLS 5
+#define FIRST_POLL_EVERY_MS 200
+#define TIMEOUT_S 2 /* for connecting, and for each read */
+#define ANSWER_SIZE 2048
+
+/* What one node has answered last. */
+struct heard {
+    const struct hold_node *node;
+    enum { NOT_YET, SILENT, ANSWERS, OBJECTS } kind;
+    char trouble[HOLD_TEXT_SIZE];
+    bool keeps, evicts;
+};
+
+static const struct hold_options *options;
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static struct heard heard[HOLD_NODE_MAX];
+static uint64_t until_ms, epoch;
+
+uint64_t now_ms(void) {
+    struct timespec now;
+    (void)clock_gettime(CLOCK_BOOTTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+/* Returns a socket, or -1 and the reason. */
+static int connect_to(const struct hold_node *node, const char **ret_why) {
+    const struct timeval timeout = {.tv_sec = TIMEOUT_S};
+    struct addrinfo *addresses = NULL;
+    int code = getaddrinfo(node->host, node->port, &(struct addrinfo){.ai_socktype = SOCK_STREAM},
+                           &addresses);
+    if (code != 0) {
+        *ret_why = gai_strerror(code);
+        return -1;
+    }
+    int fd = -1;
+    for (const struct addrinfo *at = addresses; at != NULL && fd < 0; at = at->ai_next) {
+        fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) != 0 ||
+            setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) != 0 ||
+            connect(fd, at->ai_addr, at->ai_addrlen) != 0) {
+            *ret_why = errno == EINPROGRESS ? "no connection in time" : strerrordesc_np(errno);
+            fd = fd < 0 ? fd : (close(fd), -1);
+        }
+    }
+    freeaddrinfo(addresses);
+    return fd;
+}
+
+/* Returns NULL, or why there is no answer. The clock is read before the request leaves. */
+static const char *ask(const struct hold_node *node, bool asks_lease, uint64_t *ret_asked_ms,
+                       struct answer *ret) {
+    char text[ANSWER_SIZE];
+    const char *why = "no address";
+    int fd = connect_to(node, &why);
+    if (fd < 0) {
+        return why;
+    }
+    int length = snprintf(text, sizeof text,
+                          asks_lease ? "GET /services/%s/regions/%s/lease HTTP/1.0\r\n\r\n"
+                                     : "GET /switch/%s/%s HTTP/1.0\r\n\r\n",
+                          options->service, options->region);
+    *ret_asked_ms = now_ms();
+    ssize_t count = send(fd, text, (size_t)length, MSG_NOSIGNAL);
+    size_t size_bytes = 0;
+    while (count > 0 &&
+           (count = recv(fd, text + size_bytes, sizeof text - 1 - size_bytes, 0)) > 0) {
+        size_bytes += (size_t)count;
+    }
+    (void)close(fd);
+    text[size_bytes] = '\0';
+    return answer_parse(text, ret) ? NULL
+           : count < 0 && size_bytes == 0 && errno == EAGAIN
+               ? "no answer in time"
+               : "no answer of Noctua's; is that the node's `listen.http`?";
+}
+
+/* Returns true, and the reason, if the answer shows that these options can never work. A node
+ * renews its lease when a fifth has passed. */
+static bool find_mistake(const struct answer *answer, char why[HOLD_TEXT_SIZE]) {
+    uint64_t least_ms = (options->grace_ms + HOLD_START_MARGIN_MS) * 5 / 4;
+    least_ms = least_ms > 2 * options->grace_ms ? least_ms : 2 * options->grace_ms;
+    if (answer->status == 404 && strstr(answer->line, "no such ") != NULL) {
+        (void)snprintf(why, HOLD_TEXT_SIZE, "%s in %s: %s", options->service, options->region,
+                       answer->line);
+    } else if (answer->has_length && answer->length_ms < least_ms) {
+        (void)snprintf(why, HOLD_TEXT_SIZE,
+                       "a --grace of %" PRIu64 "ms needs a `policy.lease` of at least %" PRIu64
+                       "ms, and %s has %" PRIu64 "ms",
+                       options->grace_ms, least_ms, options->service, answer->length_ms);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static void poll_once(struct heard *slot) {
+    struct heard now = {.node = slot->node, .kind = SILENT};
+    struct answer answer = {0}, route = {0};
+    uint64_t asked_ms = 0, unused_ms = 0;
+    const char *why = ask(now.node, true, &asked_ms, &answer);
+    if (why == NULL && find_mistake(&answer, now.trouble)) {
+        now.kind = OBJECTS;
+    } else {
+        now.kind = why == NULL ? ANSWERS : SILENT;
+        (void)snprintf(now.trouble, sizeof now.trouble, "%.100s: %s", now.node->host,
+                       why != NULL                ? why
+                       : answer.expires_in_ms > 0 ? "too little of the lease is left"
+                                                  : answer.line);
+    }
+    if (options->is_once && why == NULL && answer.expires_in_ms == 0 &&
+        ask(now.node, false, &unused_ms, &route) == NULL && route.status == 200) {
+        now.keeps = strncmp(route.line, "KEEP-", strlen("KEEP-")) == 0;
+        now.evicts = strncmp(route.line, "EVICT-", strlen("EVICT-")) == 0;
+    }
+    (void)pthread_mutex_lock(&mutex);
+    *slot = now;
+    if (answer.expires_in_ms > 0 && asked_ms + answer.expires_in_ms > until_ms) {
+        until_ms = asked_ms + answer.expires_in_ms;
+        epoch = answer.epoch;
+    }
+    (void)pthread_mutex_unlock(&mutex);
+}
+
+static void *keep_polling(void *slot) {
+    for (uint64_t count = 1;; count++) {
+        uint64_t due_ms = now_ms() + (count < FIRST_POLLS ? FIRST_POLL_EVERY_MS : POLL_EVERY_MS);
+        poll_once(slot);
+        uint64_t now = now_ms();
+        (void)usleep(due_ms > now ? (useconds_t)(due_ms - now) * 1000 : 0);
+    }
+    return NULL;
+}
+
+void nodes_start(const struct hold_options *given) {
+    options = given;
+    /* These two sources are built in. Any other would be loaded from the container's libraries. */
+    (void)__nss_configure_lookup("hosts", "files dns");
+    for (uint32_t i = 0; i < options->node_count; i++) {
+        pthread_t thread;
+        heard[i].node = &options->nodes[i];
+        if (pthread_create(&thread, NULL, keep_polling, &heard[i]) != 0) {
+            (void)fputs("noctua-hold: can't start a thread\n", stderr);
+            exit(EXIT_FAILURE);
+        }
+    }
+}
+
+struct lease nodes_read_lease(void) {
+    bool keeps = false, evicts = false, may_work = false;
+    (void)pthread_mutex_lock(&mutex);
+    struct lease lease = {.until_ms = until_ms, .epoch = epoch};
+    const struct heard *telling = &heard[0];
+    for (uint32_t i = 0; i < options->node_count; i++) {
+        keeps = keeps || heard[i].keeps;
+        evicts = evicts || heard[i].evicts;
+        /* One node may have an old spec. */
+        may_work = may_work || heard[i].kind == ANSWERS || heard[i].kind == NOT_YET;
+        telling = heard[i].kind > telling->kind ? &heard[i] : telling;
+    }
+    lease.is_elsewhere = evicts && !keeps;
+    lease.is_mistaken = telling->kind == OBJECTS && !may_work;
+    memcpy(lease.trouble, telling->trouble, sizeof lease.trouble);
+    (void)pthread_mutex_unlock(&mutex);
+    return lease;
+}
