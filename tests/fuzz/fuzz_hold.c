@@ -8,9 +8,10 @@
 #include "fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
-    char *text = strndup((const char *)data, size);
+    char *text = calloc(1, size + 1);
     struct answer answer;
     assert(text != NULL);
+    memcpy(text, data, size);
     if (answer_parse(text, &answer)) {
         assert(answer.expires_in_ms == 0 || answer.status == 200);
         assert(answer.expires_in_ms <= 600000);
