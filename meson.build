@@ -136,7 +136,7 @@ subdir('deploy')
 subdir('tests')
 
 # What the Makefile builds; ninja without a target builds every test as well.
-product = [noctuad, noctuad_manual, noctuactl, noctuactl_pages]
+product = [noctuad, noctuad_manual, noctuactl, noctuactl_pages, noctua_hold]
 alias_target('product', product)
 alias_target('demo', product, world_exe, demo_replica_set, route53_tool)
 # What most integration tests run.
@@ -145,6 +145,7 @@ alias_target(
   noctuad,
   noctuad_test_points,
   noctuactl,
+  noctua_hold,
   world_exe,
   route53_tool,
   aws_tools,

@@ -1,7 +1,7 @@
-# Static, so that it runs in a container without a C library. Sanitizers can't be linked that way.
+# Static, so that it runs in a container without a C library. Sanitizers can't be linked that way, nor can gold link it.
 # The linker warns of getaddrinfo, but nodes.c uses only the sources of names that are built in.
 hold_is_static = get_option('b_sanitize') == 'none' and not get_option('fuzz')
-executable(
+noctua_hold = executable(
   'noctua-hold',
   'answer.c',
   'family.c',
@@ -9,7 +9,7 @@ executable(
   'nodes.c',
   'options.c',
   c_args: '-fPIE',
-  link_args: hold_is_static ? ['-static-pie', cc.get_supported_link_arguments('-Wl,--no-warnings')] : [],
+  link_args: hold_is_static ? ['-fuse-ld=bfd', '-static-pie', cc.get_supported_link_arguments('-Wl,--no-warnings')] : [],
   dependencies: dependency('threads'),
   install: true,
 )

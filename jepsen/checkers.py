@@ -247,6 +247,20 @@ def leases(history):
     return f"{len(grants)} grants, no overlap"
 
 
+def workers(history):
+    """The workers of two regions never work at the same time (2), and a restart of the nodes stops no worker."""
+    work, restart = final(history, "final-work"), final(history, "final-restart")
+    highest = changes = 0
+    for (before, earlier), (region, epoch) in zip(work, work[1:]):
+        highest = max(highest, earlier)
+        changes += region != before
+        require(region == before or epoch > highest, f"{region} worked in epoch {epoch}, after {before} in {highest}")
+    require(changes > 0, "only one region has worked")
+    require(restart["working"] > 0, "no worker ran before the nodes restarted")
+    require(restart["stopped"] == 0, f"the nodes' restarts stopped {restart['stopped']} workers")
+    return f"the work changed its region {changes} times, without overlap"
+
+
 def epochs(history):
     """Epochs only rise: in the logs, at each node's endpoints, and from one region's lease to the next (3, 20)."""
     events = final(history, "final-events")
@@ -349,7 +363,8 @@ def coverage(history):
     return words
 
 
-CHECKERS = [register, writes, load, effects, journal, programs, leases, epochs, pages, recovery, nodes, coverage]
+CHECKERS = [register, writes, load, effects, journal, programs, leases, workers, epochs, pages, recovery, nodes,
+            coverage]
 
 
 class Verdict(NamedTuple):

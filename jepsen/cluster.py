@@ -105,7 +105,7 @@ class Cluster:
         self.disks = {}  # by node
         self.names = (f"n{number}" for number in itertools.count(len(LAYOUT) + 1))
         self.program = released if "release" in needs else noctua.NOCTUAD
-        self.starts = directory / "starts"
+        self.starts, self.work = directory / "starts", directory / "work"
         self.may_end = set()  # nodes that a fault has given a reason to end
         self.hands_off = 0  # so many faults want an automatic move: operators begin and cancel none
 

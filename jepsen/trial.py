@@ -1,6 +1,7 @@
 """One run: start the clients, inflict faults, heal, wait for the recovery, read what is left, and judge."""
 
 import contextlib
+import itertools
 import json
 import random
 import re
@@ -10,10 +11,11 @@ import traceback
 
 import invariants
 import load
+import noctua
 import pymongo.errors
 
 from jepsen import checkers, nemeses, network, picture, workloads, zone
-from jepsen.cluster import LAYOUT, START_S, Cluster, mongo_version
+from jepsen.cluster import LAYOUT, SERVING, START_S, Cluster, mongo_version
 from jepsen.history import History, select
 
 CALM_S = 10  # between two faults, the system gets at most so long to serve again
@@ -136,6 +138,37 @@ def complete_replays(cluster):
     cluster.proxy.calm()
 
 
+def restart_under_workers(cluster, workers):
+    """Restarts the nodes one by one, with a lease of the usual length, and counts the workers that were stopped."""
+    def count(words):
+        return sum(worker.process.text().count(words) for worker in workers)
+
+    def has_long_lease():
+        return any(kind == "ok" and grant["expires_in_ms"] > 10_000 for kind, grant in (
+            workloads.LeaseHolder(cluster, 0, region).ask(cluster.nodes[-1], "api") for region in SERVING))
+
+    def restart():
+        working, stopped = count("starting bash") - count("has ended"), count("sent SIGTERM")
+        for node in cluster.nodes:
+            cluster.restart(node)
+            noctua.wait_until(node.is_ready, START_S, f"{node.name} is back")
+        time.sleep(3)
+        return "ok", {"working": working, "stopped": count("sent SIGTERM") - stopped}
+
+    spec = cluster.directory / "spec.yaml"
+    spec.write_text(cluster.spec_text("last").replace("lease: 4s", "lease: 15s"))
+    cluster.insist("spec", "apply", spec)
+    cluster.insist("veto", "api", "--reason", "test")
+    noctua.wait_until(has_long_lease, START_S, "the longer lease")
+    time.sleep(5)  # every worker has polled it
+    cluster.history.perform("harness", "final-restart", restart)
+    for worker in workers:
+        worker.end()
+    lines = cluster.work.read_text().splitlines()
+    cluster.history.perform("harness", "final-work", lambda: (
+        "ok", [[line.split()[0], int(line.split()[1])] for line, _ in itertools.groupby(lines)]))
+
+
 def read_what_is_left(cluster, application):
     def read_writes():
         with contextlib.suppress(pymongo.errors.PyMongoError), workloads.connect(cluster) as client:
@@ -165,6 +198,7 @@ def play(cluster, chosen, seconds, seed):
     cluster.start()
     application = load.Load(cluster.set.uri)
     clients = workloads.start(workloads.bystanders(cluster, seed) + workloads.customers(cluster, seed))
+    workers = workloads.start(workloads.workers(cluster, seed))
     wait_for(succeed_again(cluster.history, "run", "cas", "write", "lease"), START_S)
     if cluster.proxy:
         cluster.proxy.misbehave()
@@ -172,10 +206,11 @@ def play(cluster, chosen, seconds, seed):
     inflict_faults(cluster, chosen, seconds, random.Random(f"{seed} faults"))
     workloads.stop(operators)
     await_recovery(cluster)
-    workloads.stop(clients)
+    workloads.stop(clients + workers)
     application.end()
     if cluster.proxy:
         complete_replays(cluster)
+    restart_under_workers(cluster, workers)
     read_what_is_left(cluster, application)
 
 

@@ -11,6 +11,7 @@ import traceback
 import noctua
 import pymongo
 import pymongo.errors
+from processes import Process
 
 from jepsen import network
 from jepsen.cluster import EAST, LAYOUT, SERVING, WEST, WITNESS
@@ -170,6 +171,32 @@ class LeaseHolder(Client):
         return ("ok", json.loads(text)) if status == 200 else ("fail", None)
 
 
+class Worker(Client):
+    """A program under noctua-hold. All workers append to one file, whose lines are thus in the order of the work."""
+
+    WORK = 'work() { while :; do echo "$1 $NOCTUA_EPOCH" >>"$0"; read -t 0.05 <> <(:); done; }; '
+    SCRIPTS = {"polite": 'work "$1"',
+               "stubborn": 'trap "" TERM; export -f work; setsid bash -c \'work "$1"\' "$0" "$1" & work "$1"'}
+    process = None
+
+    def step(self):
+        """An operator starts the worker anew when a node has been replaced."""
+        nodes = [f"--node=127.0.0.1:{node.http_port}" for node in self.cluster.nodes
+                 if node.region in (self.place, WITNESS)]
+        command = [*network.inside(self.place), noctua.HOLD, "api", f"--region={self.place}", "--grace=100ms", *nodes, "--",
+                   "bash", "-c", self.WORK + self.SCRIPTS[self.subject[0]], self.cluster.work, self.place]
+        process = Process(self.name, command, self.cluster.directory / f"{self.name.replace('/', '-')}.log")
+        if self.process is None or self.process.arguments != process.arguments:
+            self.end()
+            self.process = process
+            process.start()
+        assert self.process.running(), self.process.text()[-300:]
+
+    def end(self):
+        if self.process:
+            self.process.kill()
+
+
 class Writer(Client):
     """An application that inserts unique values with w:majority."""
 
@@ -258,6 +285,10 @@ def customers(cluster, seed):
             *(Register(cluster, seed, region) for region in noctua.REGIONS),
             *(LeaseHolder(cluster, seed, region, position) for region in SERVING
               for position, at in enumerate(LAYOUT) if at in (region, WITNESS))]
+
+
+def workers(cluster, seed):
+    return [Worker(cluster, seed, region, kind) for region in SERVING for kind in Worker.SCRIPTS]
 
 
 def operators(cluster, seed):

@@ -448,3 +448,18 @@ const char *mongo_uri_parse(const char *text, struct mongo_uri *ret) {
     }
     return NULL;
 }
+
+bool mongo_uris_name_one_set(const char *a, const char *b) {
+    struct mongo_uri first, second;
+    if (mongo_uri_parse(a, &first) != NULL || mongo_uri_parse(b, &second) != NULL) {
+        return false;
+    }
+    for (uint32_t i = 0; i < first.seed_count; i++) {
+        for (uint32_t j = 0; j < second.seed_count; j++) {
+            if (strcasecmp(first.seeds[i], second.seeds[j]) == 0) {
+                return text_equal(first.srv_service, second.srv_service);
+            }
+        }
+    }
+    return false;
+}

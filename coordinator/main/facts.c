@@ -36,6 +36,9 @@ static bool find_copies(const void *context, uint32_t service, uint32_t capacity
         const char *trouble = early_raiser_trouble(node->early_raiser, service, capacity, region);
         ret->words = trouble[0] != '\0' ? trouble : ret->words;
     }
+    ret->are_unheld_workers =
+        ret->are_unheld_workers &&
+        leases_wait_ms(&node->leases, node->state, service, clock_boottime_ms(node->clock)) == 0;
     return ret->known;
 }
 

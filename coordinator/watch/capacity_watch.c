@@ -292,6 +292,7 @@ void capacity_watch_find_facts(const struct capacity_watch *watch, uint32_t serv
     bool is_scaled = read->floor != NONE_INDEX && read->asked >= read->floor;
     *ret = (struct copies_facts){.known = !found->failed,
                                  .lacks_ready = read->lacks_ready,
+                                 .are_unheld_workers = read->are_workers,
                                  .restart = read->restart,
                                  .asked = read->asked,
                                  .ready = read->ready,

@@ -1,5 +1,5 @@
-/* A node's answer to noctua-hold: only a whole answer with status 200 grants a lease, and its text is
- * safe to log. */
+/* A node's answer to noctua-hold: only a whole answer with status 200 grants a lease, and its text
+ * is safe to log. */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

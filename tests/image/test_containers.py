@@ -95,6 +95,7 @@ def test_a_run_says_that_its_program_ended_with_the_container(moved, tmp_path):
           "run --rm noctua sed -i '$a\\    runbooks: {hold: [{run: hold.sh, on: n1}]}' service.yaml")
     says("nodes 3/3", "noctuactl status")
     says(f'"feature_level": {noctua.FEATURE_LEVEL}', "noctuactl version -o json")
+    says("noctua-hold ", "run --rm noctua sh -c 'cp /usr/bin/noctua-hold /tmp && /tmp/noctua-hold --version'")
     shell("noctuactl spec apply service.yaml; noctuactl run shop hold --yes")
     number = json.loads(shell("noctuactl runs -o json"))["runs"][0]["number"]
     says("half done", f"noctuactl runs {number} --output")

@@ -66,6 +66,7 @@ def spec_on_loopback(world, replica_set, fronts, front_url, receiver, confirm):
         (r"\b(for|wait): \w+", r"\1: 1s"),
         (r"( +)(expect: 200|write_check: .*)\n", r"\g<0>\1interval: 1s\n\1timeout: 900ms\n"),
         (r"confirm: \w+", f"confirm: {confirm}"),
+        (r"lease: \w+", "lease: 2s"),
         (r"rto: \w+", "rto: 2h"),  # `confirm` may be an hour
     ]:
         text, count = re.subn(pattern, replacement, text)

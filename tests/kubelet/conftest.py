@@ -46,7 +46,7 @@ class Cluster:
 
     def import_image(self, name, programs, command):
         """Makes an image of these programs and their libraries, with the user of deploy/Containerfile."""
-        libraries = set(re.findall(r"(/\S+) \(0x", self.shell(f"ldd {' '.join(map(str, programs))}")))
+        libraries = set(re.findall(r"(/\S+) \(0x", self.shell(f"ldd {' '.join(map(str, programs))}", check=False)))
         layer = io.BytesIO()
         with tarfile.open(fileobj=layer, mode="w", dereference=True) as files:
             for path in sorted(libraries):
@@ -94,7 +94,7 @@ def cluster():
         cluster.shell('ctr -n k8s.io images import "$FILE"', FILE=os.environ["NOCTUA_IMAGE"])
     else:
         cluster.import_image("localhost/noctua:latest",
-                             [noctua.NOCTUAD, "/bin/sh", "/bin/sleep", "/bin/cat", "/bin/rm"],
+                             [noctua.NOCTUAD, noctua.HOLD, "/bin/sh", "/bin/sleep", "/bin/cat", "/bin/cp", "/bin/rm"],
                              ["noctuad", "--init"])
     cluster.apply("storage.k8s.io/v1", "StorageClass", provisioner="kubernetes.io/no-provisioner", metadata={
         "name": "disk", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}})

@@ -27,6 +27,7 @@ NOCTUAD = BUILD / "coordinator" / "main" / "noctuad"
 NOCTUAD_TEST_POINTS = BUILD / "coordinator" / "main" / "noctuad-test-points"
 NOCTUAD_NEXT = BUILD / "coordinator" / "main" / "noctuad-next"
 NOCTUACTL = BUILD / "client" / "noctuactl"
+HOLD = BUILD / "hold" / "noctua-hold"
 WORLD = BUILD / "tests" / "world" / "noctua-world"
 
 FEATURE_LEVEL = 5  # of this version

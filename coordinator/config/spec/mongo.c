@@ -2,7 +2,6 @@
 #include "reader.h"
 
 #include <string.h>
-#include <strings.h>
 
 #include "config/mongo_uri.h"
 
@@ -191,23 +190,6 @@ void read_mongo(const struct service_reader *s, const struct yaml_node *node) {
     }
 }
 
-/* Whether two URIs name the same replica set. The sets' names don't show that, because many sets
- * are called rs0. A host that both URIs have does show it. */
-static bool name_one_set(const struct spec_mongo *a, const struct spec_mongo *b) {
-    struct mongo_uri first, second;
-    if (mongo_uri_parse(a->uri, &first) != NULL || mongo_uri_parse(b->uri, &second) != NULL) {
-        return false;
-    }
-    for (uint32_t i = 0; i < first.seed_count; i++) {
-        for (uint32_t j = 0; j < second.seed_count; j++) {
-            if (strcasecmp(first.seeds[i], second.seeds[j]) == 0) {
-                return text_equal(first.srv_service, second.srv_service);
-            }
-        }
-    }
-    return false;
-}
-
 static void check_regions_are_judged(const struct spec_reader *reader, uint32_t service) {
     const struct spec_service *s = &reader->spec->services[service];
     for (uint32_t c = 0; c < s->check_count; c++) {
@@ -232,7 +214,7 @@ void check_steering(const struct spec_reader *reader, uint32_t service) {
     }
     for (uint32_t o = 0; o < service; o++) {
         const struct spec_service *other = &reader->spec->services[o];
-        if (spec_promotes(&other->mongo) && name_one_set(mongo, &other->mongo)) {
+        if (spec_promotes(&other->mongo) && mongo_uris_name_one_set(mongo->uri, other->mongo.uri)) {
             find_warning(reader->findings, yaml_find(node, "uri"),
                          "uri: service '%s' steers the same replica set, and only one service can; "
                          "write `steer: none` in one of the two",

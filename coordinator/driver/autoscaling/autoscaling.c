@@ -108,10 +108,12 @@ static void find_suspensions(const struct xml_document *xml, const struct xml_no
 static void find_balancers(const struct xml_document *xml, const struct xml_node *group,
                            struct scaler_reading *reading) {
     static const char *const lists[] = {"TargetGroupARNs", "LoadBalancerNames"};
+    reading->are_workers = true;
     for (size_t i = 0; i < ARRAY_LENGTH(lists); i++) {
         const struct xml_node *item = xml_first_child(xml, xml_child(xml, group, lists[i]));
         for (; item != NULL; item = xml_next(xml, item)) {
             balancers_add(reading->balancers, xml_text(xml, item), false);
+            reading->are_workers = false;
             /* This warning stands unless the group's lifecycle hooks can be read. */
             reading->counts_early =
                 COUNTS_EARLY ", unless the group has a launch lifecycle hook: " ASK_BALANCER
@@ -154,6 +156,7 @@ static void find_owner(const struct xml_document *xml, const struct xml_node *ta
         if (xml_child_equals(xml, tag, "Key", SCALABLE_MARK) &&
             xml_child_equals(xml, tag, "Value", "true")) {
             reading->owner = NULL;
+            reading->are_workers = false;
             return;
         }
         for (size_t i = 0; i < ARRAY_LENGTH(owners); i++) {

@@ -129,6 +129,7 @@ static void find_obstacle(const struct operation *op, struct driver_copies *copi
  * operation has read. */
 static void add_rehearsal_warnings(const struct operation *op, struct capacity_seen *seen) {
     (void)TEXT_COPY(seen->warning, op->reading.blocked);
+    seen->copies.are_workers = op->reading.are_workers;
     if (op->reading.caution != NULL) {
         driver_caution(seen, "%s", op->reading.caution);
     }

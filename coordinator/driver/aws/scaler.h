@@ -62,6 +62,7 @@ struct scaler_reading {
     const char *owner;
     /* A warning that the platform counts a new copy before its application runs, or NULL. */
     const char *counts_early;
+    bool are_workers;         /* as in struct driver_copies */
     enum vcpu_kind vcpu_kind; /* the quota that the copies count against */
     uint64_t restart_ms;      /* when the last restart of all copies began, by AWS's clock */
     bool is_restarted;        /* that restart has finished */

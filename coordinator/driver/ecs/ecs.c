@@ -136,6 +136,8 @@ static void find_balancers(const json_t *service, struct scaler_reading *reading
             balancers = of_set;
         }
     }
+    reading->are_workers = json_array_size(balancers) == 0 &&
+                           json_array_size(json_object_get(service, "serviceRegistries")) == 0;
     json_array_foreach(balancers, i, item) {
         const char *arn = json_member_text(item, "targetGroupArn");
         const char *alternate = json_member_text(json_object_get(item, "advancedConfiguration"),

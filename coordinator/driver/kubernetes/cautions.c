@@ -176,21 +176,31 @@ static bool takes_requests(const json_t *container) {
     return false;
 }
 
+static bool is_server(const json_t *object) {
+    size_t i;
+    const json_t *container;
+    json_array_foreach(part_of(part_of(object, "spec", "template"), "spec", "containers"), i,
+                       container) {
+        if (takes_requests(container)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Warns if the pods serve requests, but have no readiness probe, startup probe or readiness gate.
  * Such a pod counts as ready as soon as its containers have started. Background workers cause no
  * warning, because no user is sent to them. */
 static void check_probes(const json_t *object, struct capacity_seen *seen) {
     const json_t *pod = json_object_get(part_of(object, "spec", "template"), "spec");
     bool is_probed = json_array_size(json_object_get(pod, "readinessGates")) > 0;
-    bool is_server = false;
     size_t i;
     const json_t *container;
     json_array_foreach(json_object_get(pod, "containers"), i, container) {
-        is_server = is_server || takes_requests(container);
         is_probed = is_probed || json_is_object(json_object_get(container, "readinessProbe")) ||
                     json_is_object(json_object_get(container, "startupProbe"));
     }
-    if (is_server && !is_probed) {
+    if (is_server(object) && !is_probed) {
         driver_caution(seen, "a new pod counts as ready before its application runs, so users may "
                              "come too early: give its container a readinessProbe");
     }
@@ -221,6 +231,7 @@ static void check_probed_endpoints(const json_t *object, struct capacity_seen *s
 void kubernetes_add_cautions(const struct kubernetes_reading *reading, const json_t *list,
                              uint32_t number, struct capacity_seen *seen) {
     if (!text_equal(annotation_of(reading->object, SCALABLE_MARK), "true")) {
+        seen->copies.are_workers = !is_server(reading->object);
         check_template_users(reading->object, list, seen);
         /* If the workload already has enough pods, Noctua changes nothing that a controller could
          * undo. */

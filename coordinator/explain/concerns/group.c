@@ -53,6 +53,15 @@ static void offer_script(const struct facts *facts, struct concern *concern) {
     concern_offer(concern, purpose, concern->command);
 }
 
+static bool has_leases(const struct spec *spec) {
+    for (uint32_t s = 0; s < spec->service_count; s++) {
+        if (spec->services[s].policy.lease_ms > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     struct quorum quorum = facts_quorum(facts, NONE_INDEX);
@@ -76,8 +85,13 @@ bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern
                 facts->node, quorum.seen, quorum.total,
                 facts_give_routes(facts) ? "and the endpoints keep their last answers"
                                          : "and this node's endpoints answer 503");
+    const char *leases =
+        has_leases(&facts->state->spec)
+            ? ". Without a quorum, leases end, which stops their writers and workers"
+            : "";
+    concern_say(concern->text, "%s", leases);
     say_silent_nodes(facts, ". Start the silent nodes: ", concern->text);
-    concern_say(concern->sentence, "%s has no quorum, so nothing can move", facts->node);
+    concern_say(concern->sentence, "%s has no quorum, so nothing can move%s", facts->node, leases);
     say_silent_nodes(facts, ". Start the silent nodes: ", concern->sentence);
     offer_script(facts, concern);
     return true;

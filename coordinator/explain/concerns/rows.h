@@ -46,7 +46,7 @@ concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_ru
  * small. It learns from `concern->alarm` which of the two problems to look for. */
 concern_test concern_backup_bad, concern_backup_unread;
 /* writes.c */
-concern_test concern_no_primary, concern_writes_fail;
+concern_test concern_no_primary, concern_writes_fail, concern_apart;
 
 /* Whether the leader has read each of the service's DNS zones, and its replica set if that has a
  * fence, during the service's current epoch. */

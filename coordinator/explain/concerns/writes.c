@@ -1,6 +1,7 @@
 /* The concerns about a replica set that accepts no writes: either it has no primary, or its primary
  * finishes no write. They cover the cases in which the nodes vote no region down, so that no outage
- * is reported. rows.h describes how these functions are called. */
+ * is reported. Another concern is a service that writes to a primary in another region. rows.h
+ * describes how these functions are called. */
 #include "base/advice.h"
 #include "base/text.h"
 #include "rows.h"
@@ -115,4 +116,30 @@ bool concern_writes_fail(const struct facts *facts, uint32_t service, struct con
         advise_failover(facts, service, primary->region, concern);
     }
     return true;
+}
+
+static bool is_at_rest(const struct service *service) {
+    return service_is_managed(service) && !service->suspect.open && !service->half_moved &&
+           !execution_is_moving(&service->execution);
+}
+
+/* Whether the service that steers the replica set has moved, and has left this service behind. */
+bool concern_apart(const struct facts *facts, uint32_t service, struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    for (uint32_t i = 0; i < state->spec.service_count && is_at_rest(s); i++) {
+        const struct service *steering = &state->services[i];
+        if (steering->active != s->active && is_at_rest(steering) &&
+            set_has_companion(state, i, service)) {
+            const char *there = document_region_name(state, steering->active);
+            concern_say(concern->text, "it is in %s, but %s and the primary are in %s",
+                        document_region_name(state, s->active), steering->name, there);
+            bool can_follow =
+                concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, steering->active);
+            concern_advise(concern, can_follow ? ADVICE(switchover, s->name, there)
+                                               : ADVICE(explain, s->name));
+            return true;
+        }
+    }
+    return false;
 }

@@ -134,6 +134,7 @@ static bool find_copies(const void *context, uint32_t service, uint32_t capacity
                                  .ready = found.ready,
                                  .scales_to = found.scales_to,
                                  .known = found.known,
+                                 .are_unheld_workers = found.are_unheld_workers,
                                  .lacks_ready = found.lacks_ready};
     return is_read;
 }

@@ -3,6 +3,7 @@
  * would take the primary back. `plan` and `ready` show them; see explain/replica_set.h. */
 #include <inttypes.h>
 
+#include "config/mongo_uri.h"
 #include "core/mongo_steer.h"
 #include "explain/preview.h"
 #include "explain/replica_set.h"
@@ -71,6 +72,30 @@ json_t *document_priority_warning(const struct state *state, uint32_t service,
         document_region_name(state, region));
 }
 
+bool set_has_companion(const struct state *state, uint32_t steering, uint32_t service) {
+    const struct spec_service *first = &state->spec.services[steering];
+    const struct spec_service *other = &state->spec.services[service];
+    return spec_promotes(&first->mongo) && other->mongo.used && !spec_promotes(&other->mongo) &&
+           other->home == first->home && service_is_managed(&state->services[service]) &&
+           mongo_uris_name_one_set(first->mongo.uri, other->mongo.uri);
+}
+
+static void warn_of_companions(const struct state *state, const struct move_preview *preview,
+                               json_t *warnings) {
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct service *other = &state->services[s];
+        uint32_t region =
+            execution_is_moving(&other->execution) ? other->execution.to : other->active;
+        if (region != preview->to && set_has_companion(state, preview->service, s)) {
+            document_append(
+                warnings,
+                document_format(
+                    "%s uses the same replica set, and stays in %s unless it is moved too.",
+                    other->name, document_region_name(state, region)));
+        }
+    }
+}
+
 json_t *document_write_warnings(const struct facts *facts, const struct move_preview *preview) {
     const struct spec_mongo *mongo = &facts->state->spec.services[preview->service].mongo;
     const struct mongo_view *view = &preview->mongo;
@@ -94,6 +119,7 @@ json_t *document_write_warnings(const struct facts *facts, const struct move_pre
                             promotes ? view->facts.members[verdict.member].host : "the primary"));
     }
     warn_of_write_concern(view, &verdict, &count, warnings);
+    warn_of_companions(facts->state, preview, warnings);
     json_t *priority =
         document_priority_warning(facts->state, preview->service, &view->facts, preview->to);
     if (priority != NULL) {

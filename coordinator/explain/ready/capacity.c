@@ -138,6 +138,23 @@ static void add_unready_standby(struct ready *ready, uint32_t capacity, const ch
     }
 }
 
+/* `standby: 0` suggests that these workers must run in one region only. But no move scales the old
+ * region down, so only a lease can stop them there. */
+static void add_workers(struct ready *ready, uint32_t capacity) {
+    const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
+    const struct spec_capacity *own = &spec->capacity[capacity];
+    if (own->has_standby && own->standby == 0 &&
+        facts_read_copies(ready->facts, ready->service, capacity, ready->rehearsal->to)
+            .are_unheld_workers) {
+        ready_warn(ready, "workers", "one region",
+                   "%s would run in both regions after a move or an early raise: %sstart it with "
+                   "noctua-hold",
+                   own->name,
+                   spec->policy.lease_ms == 0 ? "set policy.lease, and "
+                                              : "nobody polls the lease, so ");
+    }
+}
+
 /* Warns if AWS lets the destination run fewer vCPUs than the active region. */
 static void add_vcpu_quota(struct ready *ready, uint32_t capacity, const char *what) {
     const struct state *state = ready->facts->state;
@@ -175,5 +192,6 @@ void ready_add_capacity(struct ready *ready) {
         add_low_number(ready, c, what);
         (void)snprintf(what, sizeof what, "vcpu quota %s", spec->capacity[c].name);
         add_vcpu_quota(ready, c, what);
+        add_workers(ready, c);
     }
 }

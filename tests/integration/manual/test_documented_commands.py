@@ -17,8 +17,10 @@ def known_words():
     """Each command with all options that it takes."""
     everywhere = set(re.findall(OPTION, ctl("--help").stdout.partition("Options of every command:")[2]))
     known = {command: own | everywhere for command, own in commands_and_options().items()}
-    daemon = subprocess.run([noctua.NOCTUAD, "--help"], capture_output=True, text=True, check=True).stdout
-    return {**known, "": everywhere, "noctuad": set(re.findall(OPTION, daemon))}
+    for program in (noctua.NOCTUAD, noctua.HOLD):
+        shown = subprocess.run([program, "--help"], capture_output=True, text=True, check=True).stdout
+        known[program.name] = set(re.findall(OPTION, shown))
+    return {**known, "": everywhere}
 
 
 def typed_lines(page):

@@ -38,6 +38,10 @@ def load(majority="a", alone="b", kept="ab", rates=(1, 200)):
     return [final("load", {"w:majority": list(majority), "w:1": list(alone), "kept": list(kept), "rates": rates})]
 
 
+def work(*pieces, working=2, stopped=0):
+    return [final("work", pieces), final("restart", {"working": working, "stopped": stopped})]
+
+
 def event(kind, epoch=2, **more):
     return {"kind": kind, "service": "api", "epoch": epoch, **more}, "2026-01-01T00:00:00.000Z"
 
@@ -145,6 +149,7 @@ GOOD = {
         "a late answer has expired": [lease(0, EAST, 1, end=6), lease(5, WEST, 2)],
         "two services": [lease(0, EAST, 1), lease(1, WEST, 1, service="shop")],
     },
+    "workers": {"one worker has restarted": work((EAST, 1), (EAST, 3), (EAST, 1), (WEST, 4), (EAST, 5))},
     "epochs": {"a node lags": [NO_EVENTS, poll(1, "n1", 3), poll(2, "n2", 2), lease(0, EAST, 1), lease(5, WEST, 2)]},
     "pages": {
         "paged": [*LONG_OUTAGE, page(40)],
@@ -216,6 +221,12 @@ BAD = {
         "an overlap": ([lease(0, EAST, 1), lease(3, WEST, 2)], "overlap by 0.900 s"),
         "a long grant before a short one": (
             [lease(0, EAST, 1, seconds=9), lease(1, EAST, 1, seconds=1), lease(5, WEST, 2)], "overlap"),
+    },
+    "workers": {
+        "an overlap": (work((EAST, 1), (WEST, 2), (EAST, 1)), "us-east-1 worked in epoch 1"),
+        "no move": (work((EAST, 1), (EAST, 2)), "only one region"),
+        "nobody to stop": (work((EAST, 1), (WEST, 2), working=0), "no worker ran"),
+        "stopped": (work((EAST, 1), (WEST, 2), stopped=1), "stopped 1 workers"),
     },
     "epochs": {
         "used again": ([final("events", [event("moving"), event("moving")])], "epoch 2 after 2"),

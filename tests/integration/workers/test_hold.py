@@ -15,10 +15,9 @@ from pathlib import Path
 import noctua
 import pytest
 from conftest import serve
-from noctua import wait_until
+from noctua import HOLD, wait_until
 
 EAST, WEST, _ = noctua.REGIONS
-HOLD = noctua.BUILD / "hold" / "noctua-hold"
 LENGTH_S = 4.5
 # Ignores SIGTERM, and leaves a worker in a session of its own. Each worker notes its id and the time.
 STUBBORN = """trap '' TERM; work() { while :; do echo "$NOCTUA_EPOCH $(date +%s.%N)" >>"$0"; sleep 0.05; done; }

@@ -188,6 +188,20 @@ TEST(copies_that_count_early_are_told) {
     }
 }
 
+TEST(copies_that_get_no_requests_are_workers) {
+    static const char *const servers[] = {
+        GROUP(ARNS(ARN)), SERVICE(BALANCERS(TARGET_GROUP)), SERVICE(",\"serviceRegistries\":[{}]"),
+        GROUP("<Tags><member><Key>noctua.io/scalable</Key><Value>true</Value></member></Tags>")};
+    for (size_t i = 0; i < ARRAY_LENGTH(servers); i++) {
+        read_capacity(servers[i]);
+        assert_false(reading.are_workers);
+    }
+    read_capacity(GROUP(""));
+    assert_true(reading.are_workers);
+    read_capacity(SERVICE(BALANCERS("")));
+    assert_true(reading.are_workers);
+}
+
 TEST(another_controller_is_told) {
 #define TAG(key, value) "<member><Key>" key "</Key><Value>" value "</Value></member>"
 #define TAGGED(list) GROUP("<Tags>" list "</Tags>")

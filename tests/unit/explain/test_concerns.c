@@ -58,6 +58,9 @@ TEST(test_no_quorum, SHOWN) {
     expect_text("automation", "off");
     expect_text("services.0.state", "unknown");
     expect_text("services.0.if_active_died", "nothing: no quorum");
+    group.state->spec.services[0].policy.lease_ms = 15000;
+    keep(document_status(&facts));
+    assert_non_null(strstr(json_string_value(at("concerns.0.text")), "leases end"));
 }
 
 TEST(test_approval, SHOWN) {

@@ -47,4 +47,8 @@ struct mongo_uri {
  * result may point into *ret. */
 const char *mongo_uri_parse(const char *text, struct mongo_uri *ret);
 
+/* Whether two URIs name the same replica set. The sets' names don't show that, because many sets
+ * are called rs0. A host that both URIs have does show it. */
+bool mongo_uris_name_one_set(const char *a, const char *b);
+
 #endif

@@ -14,7 +14,8 @@
 #define CAUTIONS_SIZE 2048
 
 /* A Kubernetes annotation or AWS tag. With the value "true", the operator declares that the tools
- * which manage the object leave Noctua's number of copies alone, so no caution names them. */
+ * which manage the object leave Noctua's number of copies alone, and that copies may run in two
+ * regions at once. No caution then names these matters. */
 #define SCALABLE_MARK "noctua.io/scalable"
 
 enum capacity_aim {
@@ -50,6 +51,8 @@ struct driver_copies {
     /* True if the platform or the load balancer hasn't reported how many copies are ready. The
      * field `ready` is then 0. */
     bool lacks_ready;
+    /* Only after a dry run: the copies have no port or load balancer, and no SCALABLE_MARK. */
+    bool are_workers;
     /* The most copies that the autoscaler may run. This field is valid only if there is an
      * autoscaler, that is, if `floor` isn't NONE_INDEX. */
     uint32_t ceiling;

@@ -174,6 +174,8 @@ struct copies_facts {
     /* True if the number of ready copies couldn't be read. The field `ready` is then meaningless,
      * but the field `asked` (the requested number of copies) is still valid. */
     bool lacks_ready;
+    /* True if the copies take no requests, and nobody has lately asked for the service's lease. */
+    bool are_unheld_workers;
 };
 
 /* What the leader knows of a service's latch, apart from the content of its S3 object. To get the

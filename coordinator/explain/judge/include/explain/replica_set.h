@@ -52,6 +52,10 @@ bool facts_writes_alone(const struct facts *facts, const struct move_preview *pr
 json_t *document_priority_warning(const struct state *state, uint32_t service,
                                   const struct mongo_facts *set, uint32_t region);
 
+/* Whether `service` has `steer: none` and the same home as `steering`, which steers the same
+ * replica set. Such a service probably belongs beside the primary, but no move takes it along. */
+bool set_has_companion(const struct state *state, uint32_t steering, uint32_t service);
+
 /* Returns an array of warnings about the application's writes after the move. The array is empty if
  * writes will work as before. */
 json_t *document_write_warnings(const struct facts *facts, const struct move_preview *preview);
