@@ -477,9 +477,11 @@ static void tell_of_added_node(const struct options *options, const struct init 
     append_remarks(&init->group, &text);
     if (init->group.predecessor[0] != '\0') {
         buffer_append_format(&text,
-                             "%s has this address now. Stop it, and move its data, configuration "
+                             "%s has this address now. If it runs, first: %s\nThen stop it, and "
+                             "move its data, configuration "
                              "and certificates aside.\n",
-                             init->group.predecessor);
+                             init->group.predecessor,
+                             ADVICE(nodes_prepare_stop, init->group.predecessor));
     }
     buffer_append_format(
         &text, "\nOpen the firewalls between %s and the other nodes. Then install and start it:\n",

@@ -410,7 +410,9 @@ static enum error_code take_members(const json_t *version, const char *added,
         (void)TEXT_COPY(node->region, field_text(peer, "region"));
         if (text_starts_with(added, node->name) && added[strlen(node->name)] == ',') {
             return error_set(error, ERROR_INVALID,
-                             "the group knows a node %s already: choose a new name", node->name);
+                             "the group knows a node %s already: choose a new name, or correct "
+                             "that node's noctuad.yaml",
+                             node->name);
         }
         if (!field_is_null(peer, "region") &&
             take_address(field_text(peer, "address"), 0, &node->address, error) != ERROR_OK) {
@@ -422,19 +424,27 @@ static enum error_code take_members(const json_t *version, const char *added,
 }
 
 /* A new node may take the machine of the node that it replaces, and then can't have that one as a
- * peer. */
-static void leave_out_predecessor(const char *added, struct init_group *group) {
+ * peer. In another region, the address must be a mistake. */
+static enum error_code leave_out_predecessor(const char *added, struct init_group *group,
+                                             struct error *error) {
     struct config_address address = {.host = ""};
-    struct error error;
+    struct error ignored;
     const char *comma = strrchr(added, ',');
-    (void)take_address(comma != NULL ? comma + 1 : "", INIT_PORT_DEFAULT, &address, &error);
+    (void)take_address(comma != NULL ? comma + 1 : "", INIT_PORT_DEFAULT, &address, &ignored);
     for (uint32_t i = 0; i < group->node_count; i++) {
         struct init_node *node = &group->nodes[i];
         if (text_equal(node->address.host, address.host) && node->address.port == address.port) {
+            char region[NAME_SIZE + 2] = "";
+            (void)TEXT_APPEND(region, ",%s,", node->region);
+            if (strstr(added, region) == NULL) {
+                return error_set(error, ERROR_INVALID, "%s in %s has that address", node->name,
+                                 node->region);
+            }
             (void)TEXT_COPY(group->predecessor, node->name);
             *node = group->nodes[--group->node_count];
         }
     }
+    return ERROR_OK;
 }
 
 enum error_code init_group_extend(const struct options *options, const json_t *version,
@@ -454,7 +464,7 @@ enum error_code init_group_extend(const struct options *options, const json_t *v
     if (code == ERROR_OK && version != NULL) {
         code = take_members(version, options->added_node, group, error);
     }
-    leave_out_predecessor(options->added_node, group);
+    code = code != ERROR_OK ? code : leave_out_predecessor(options->added_node, group, error);
     if (code == ERROR_OK && group->node_count == NODE_MAX) {
         return error_set(error, ERROR_INVALID, "a group has %d nodes at most: remove one first",
                          NODE_MAX);

@@ -8,10 +8,13 @@
 #include "base/clock.h"
 #include "base/text.h"
 #include "commands.h"
+#include "config/control.h"
 #include "core/limits.h"
 #include "views/views.h"
 
 #define LOOK_EVERY_S 1
+#define SETTLES_WITHIN_MS 20000 /* a new node links to all others, and reaches its control hosts   \
+                                 */
 #define NODES_TOLD 16
 
 static int change(const struct options *options, Noctua__MemberRequest__Kind kind,
@@ -192,6 +195,56 @@ static int add_and_wait(const struct options *options, const char *name) {
     return status;
 }
 
+/* Writes why the node `name` can't take the place of `old` yet, or "". */
+static void find_fault(const json_t *document, const char *name, const char *old,
+                       char ret[REASON_SIZE]) {
+    size_t i, j;
+    const json_t *node, *other;
+    ret[0] = '\0';
+    json_array_foreach(json_object_get(document, "nodes"), i, node) {
+        const json_t *unlinked = json_object_get(node, "unlinked"); /* older leaders lack it */
+        const json_t *control = json_object_get(node, "control");
+        if (!text_equal(field_text(node, "name"), name)) {
+            continue;
+        }
+        if (json_is_null(unlinked)) {
+            (void)text_copy(ret, REASON_SIZE, "hasn't reported yet");
+        } else if (field_u64(control, "reachable") <
+                   control_need((uint32_t)field_u64(control, "total"))) {
+            (void)text_copy(ret, REASON_SIZE, "reaches too few of its control hosts to vote");
+        }
+        json_array_foreach(unlinked, j, other) {
+            if (json_is_string(other) && !text_equal(json_string_value(other), old)) {
+                (void)snprintf(ret, REASON_SIZE, "has no link to %.63s", json_string_value(other));
+            }
+        }
+    }
+}
+
+/* A faulty node would weaken the group, unless the node that it replaces is silent anyway. */
+static int await_soundness(const struct options *options, const char *name, const char *old) {
+    bool is_hurried = options->wait_ms > 0 && options->wait_ms < SETTLES_WITHIN_MS;
+    uint64_t end_ms =
+        clock_boottime_ms(&clock_system) + (is_hurried ? options->wait_ms : SETTLES_WITHIN_MS);
+    for (;; (void)sleep(LOOK_EVERY_S)) {
+        char fault[REASON_SIZE];
+        int status;
+        json_t *document = fetch_nodes(options, &status);
+        bool old_runs = find(document, old).has_vote;
+        find_fault(document, name, old, fault);
+        json_decref(document);
+        if (status != EXIT_DONE || fault[0] == '\0' || !old_runs) {
+            return status;
+        }
+        if (clock_boottime_ms(&clock_system) >= end_ms) {
+            return complain_with(EXIT_REFUSED,
+                                 "%s %s, so %s stays in the group. Correct its file or the "
+                                 "firewalls, and repeat the command",
+                                 name, fault, old);
+        }
+    }
+}
+
 static int hand_over(const struct options *options, const char *to) {
     Noctua__TransferLeaderRequest wanted = NOCTUA__TRANSFER_LEADER_REQUEST__INIT;
     wanted.to = (char *)to;
@@ -225,8 +278,9 @@ int run_nodes_replace(const struct options *options) {
     status = add_and_wait(&earlier, new);
     if (status == EXIT_DONE) {
         (void)fprintf(output_for_words(options), "%s has its vote\n", new);
-        status = read_node(options, old, &node);
+        status = await_soundness(&earlier, new, old);
     }
+    status = status != EXIT_DONE ? status : read_node(options, old, &node);
     if (status == EXIT_DONE && node.leads) {
         status = hand_over(&earlier, new);
     }

@@ -3,6 +3,7 @@
 #include "driver/capacity.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -65,14 +66,18 @@ void driver_caution(struct capacity_seen *seen, const char *format, ...) {
 }
 
 const char *driver_find_endpoint(const char *probe) {
+    static const char *const endpoints[] = {"/active", "/lease"};
     /* An application may have a path /active of its own, so the text must show more. */
-    if (strstr(probe, "/regions/") == NULL && strcasestr(probe, "noctua") == NULL) {
-        return NULL;
+    const char *regions = strstr(probe, "/regions/");
+    const char *rest =
+        regions != NULL ? regions + strlen("/regions/") : strcasestr(probe, "noctua");
+    for (size_t i = 0; rest != NULL && i < ARRAY_LENGTH(endpoints); i++) {
+        const char *at = strstr(rest, endpoints[i]);
+        if (at != NULL && !isalpha((unsigned char)at[strlen(endpoints[i])])) {
+            return endpoints[i];
+        }
     }
-    if (strstr(probe, "/active") != NULL) {
-        return "/active";
-    }
-    return strstr(probe, "/lease") != NULL ? "/lease" : NULL;
+    return NULL;
 }
 
 void driver_check_ceiling(struct capacity_seen *seen, uint32_t number) {

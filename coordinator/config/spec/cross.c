@@ -92,8 +92,7 @@ static void check_urls_differ(const struct spec_reader *reader, uint32_t service
     }
 }
 
-/* Whether the text has the region's name as a whole word, as in "web.us-east-1.example.com". */
-static bool names_region(const char *text, const char *region) {
+bool reader_names_region(const char *text, const char *region) {
     for (const char *at = text; (at = strstr(at, region)) != NULL; at++) {
         if ((at == text || !isalnum((unsigned char)at[-1])) &&
             !isalnum((unsigned char)at[strlen(region)])) {
@@ -107,7 +106,7 @@ static bool names_region(const char *text, const char *region) {
 static bool leads_to_region(const struct spec *spec, const struct spec_service *service,
                             const char *text, uint32_t region) {
     struct url url;
-    bool leads = names_region(text, spec->regions[region].name);
+    bool leads = reader_names_region(text, spec->regions[region].name);
     for (uint32_t i = 0; i < service->record_count && url_parse(text, &url) == NULL; i++) {
         leads = leads || name_values_are_same(service->records[i].value[region].text, url.host);
     }

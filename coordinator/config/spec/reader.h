@@ -108,6 +108,8 @@ bool reader_expand(const char *text, const char *region, const char *service, ch
  * finding and returns false. */
 bool reader_dns_name(const struct service_reader *s, const struct yaml_node *node, const char *text,
                      char to[DNS_NAME_SIZE], const char *what);
+/* Whether the text has the region's name as a whole word, as in "web.us-east-1.example.com". */
+bool reader_names_region(const char *text, const char *region);
 /* Returns the last two labels of a DNS name, such as "example.com". */
 const char *reader_domain(const char *name);
 /* Returns "nocturnal.com" for "*.nocturnal.com", or NULL if the name is no wildcard. */

@@ -128,6 +128,21 @@ static void write_line(const struct key_writer *w, const struct yaml_node *node,
     }
 }
 
+/* With swapped values, a move scales the dead region, and `--standby` the region that serves. */
+static void check_unswapped(const struct key_writer *w, const struct yaml_node *node, uint32_t own,
+                            const char *value) {
+    const struct spec *spec = w->s->spec;
+    for (uint32_t other = 0; own != NONE_INDEX && other < spec->region_count; other++) {
+        if (reader_may_serve(w->s, other) &&
+            reader_names_region(value, spec->regions[other].name) &&
+            !reader_names_region(value, spec->regions[own].name)) {
+            find_warning(w->s->findings, node,
+                         "%s: the value for %s names %s, so Noctua may scale the wrong region",
+                         w->row->key, spec->regions[own].name, spec->regions[other].name);
+        }
+    }
+}
+
 static void write_value(const struct key_writer *w, const struct yaml_node *node, uint32_t only) {
     char value[CAPACITY_SETTINGS_SIZE];
     const char *text = reader_template(w->s, node, w->row->key);
@@ -137,6 +152,7 @@ static void write_value(const struct key_writer *w, const struct yaml_node *node
     if (!reader_expand(text, "$region", w->s->service->name, value, sizeof value)) {
         find_error(w->s->findings, node, "%s is too long", w->row->key);
     } else if (check_value(w, node, only, value)) {
+        check_unswapped(w, node, only, value);
         write_line(w, node, only, value);
     }
 }

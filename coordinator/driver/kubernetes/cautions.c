@@ -210,9 +210,10 @@ static void check_probes(const json_t *object, struct capacity_seen *seen) {
 
 /* Warns if a probe passes only in the active region. A move switches only when the pods are ready,
  * so each would wait for the other. */
-static void check_probed_endpoints(const json_t *object, struct capacity_seen *seen) {
+static void check_probed_endpoints(const json_t *object, const char *list,
+                                   struct capacity_seen *seen) {
     static const char *const probes[] = {"readinessProbe", "startupProbe", "livenessProbe"};
-    const json_t *containers = part_of(part_of(object, "spec", "template"), "spec", "containers");
+    const json_t *containers = part_of(part_of(object, "spec", "template"), "spec", list);
     size_t i;
     const json_t *container;
     json_array_foreach(containers, i, container) {
@@ -247,5 +248,6 @@ void kubernetes_add_cautions(const struct kubernetes_reading *reading, const jso
     if (seen->copies.asked < number) {
         check_probes(reading->object, seen);
     }
-    check_probed_endpoints(reading->object, seen);
+    check_probed_endpoints(reading->object, "containers", seen);
+    check_probed_endpoints(reading->object, "initContainers", seen); /* sidecars */
 }

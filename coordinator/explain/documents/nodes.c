@@ -59,6 +59,21 @@ static json_t *start_obstacle(const struct facts *facts, const struct report *re
                              : NULL);
 }
 
+/* Returns the names of the running nodes to which the reporting node has no link. Returns NULL
+ * unless the report is about the group's present nodes. */
+static json_t *list_unlinked(const struct facts *facts, const struct report *report) {
+    const struct state *state = facts->state;
+    bool is_current = report != NULL && report->applied_index >= state->nodes_index;
+    json_t *names = is_current ? json_array() : NULL;
+    for (uint32_t n = 0; is_current && n < state->node_count; n++) {
+        if (reach_find_lost_link(report, state->nodes[n].id) != NULL &&
+            facts_node_is_present(facts, n)) {
+            document_append(names, document_text(state->nodes[n].name));
+        }
+    }
+    return names;
+}
+
 static json_t *node_row(const struct facts *facts, uint32_t node) {
     const struct state *state = facts->state;
     const struct report *report = facts_node_report(facts, node);
@@ -87,6 +102,7 @@ static json_t *node_row(const struct facts *facts, uint32_t node) {
     document_set(row, "disk_is_full", report == NULL ? NULL : document_bool(report->disk_is_full));
     document_set(row, "start_obstacle", start_obstacle(facts, report));
     document_set(row, "link", document_bool(link->up || is_self));
+    document_set(row, "unlinked", list_unlinked(facts, report));
     document_set(row, "match_index", document_nonzero(link->match_index));
     if (link->joining && link->match_index > 0) {
         document_set(row, "last_index", document_number(facts->last_log_index));
@@ -107,6 +123,7 @@ static json_t *stranger_row(const struct facts *facts, const struct stranger_fac
     document_set(row, "control", json_null());
     document_set(row, "certificate_days", json_null());
     document_set(row, "version", json_null());
+    document_set(row, "unlinked", json_null());
     document_set(row, "disk_is_full", json_null());
     document_set(row, "start_obstacle", json_null());
     document_set(row, "link", document_bool(stranger->up));

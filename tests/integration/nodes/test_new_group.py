@@ -21,7 +21,7 @@ from receiver import Receiver
 pytestmark = pytest.mark.sanitizers
 
 NODES = ["n1,us-east-1,127.0.0.11", "n2,us-west-2,127.0.0.12", "n3,eu-west-1,127.0.0.13"]
-USAGE, UNREACHABLE = 2, 4
+USAGE, REFUSED, UNREACHABLE = 2, 3, 4
 
 
 class Desk:
@@ -341,7 +341,7 @@ def test_every_node_is_replaced_without_a_restart(own_network, desk):
         for old, region in enumerate(noctua.REGIONS, 1):
             new = f"n{old + 3}"
             said = desk.ctl("init", f"--add={new},{region},127.0.0.1{3 if old == 3 else old + 3}", "--control=none")
-            assert ("n3 has this address now" in said) == (old == 3)
+            assert ("nodes prepare-stop n3" in said) == (old == 3)
             assert f"noctuad install < prod/{new}.bundle" in said and f"nodes replace OLD {new}" in said
             processes[old - 1].kill()
             processes.append(start_node(desk, "prod", new, {}))
@@ -355,6 +355,40 @@ def test_every_node_is_replaced_without_a_restart(own_network, desk):
         (desk.home / "prod/pki/ca.key").rename(desk.home / "offline")
         assert "put it back" in desk.ctl("init", "--add=n7,us-east-1,127.0.0.20", status=USAGE)
     assert "with --node" in desk.ctl("init", "--add=n7,us-east-1,127.0.0.20", "--timeout=1s", status=UNREACHABLE)
+
+
+@pytest.mark.slow
+def test_a_running_node_is_not_replaced_by_a_faulty_one(own_network, desk):
+    """n5 was given a wrong address, so only the nodes that it dials itself have a link to it."""
+    def add(node, address, control, edits):
+        desk.ctl("init", f"--add={node},us-east-1,{address}", f"--control={control}")
+        bundle = desk.home / f"prod/{node}.bundle"
+        bundle.write_text(re.sub(*edits, bundle.read_text()))
+        processes.append(start_node(desk, "prod", node, {}))
+        noctua.wait_until(lambda: any(row["name"] == node and row["link"] for row in nodes()), 20, "it is linked")
+
+    def nodes():
+        return json.loads(desk.ctl("nodes", "-o", "json"))["nodes"]
+
+    def correct(old, new):
+        config = desk.home / "n5/noctuad.yaml"
+        config.write_text(config.read_text().replace(old, new))
+        processes[-1].kill()
+        processes[-1].start()
+
+    desk.init("--control=none")
+    with running_nodes(desk, "prod", {}) as processes:
+        noctua.wait_until(lambda: "nodes 3/3" in desk.ctl("status", status=None), 60, "the group answers")
+        desk.ctl("transfer-leader", "n2", status=None)
+        assert "n2 in us-west-2 has" in desk.ctl("init", "--add=n4,us-east-1,127.0.0.12", status=USAGE)
+        add("n5", "127.0.0.45", "127.0.0.1:9", (r'((?:peer|api|http): "?)127.0.0.4', r"\g<1>127.0.0.1"))
+        replace = ("nodes", "replace", "n1", "n5", "--wait")
+        assert "n5 has no link to n3" in desk.ctl(*replace, "8", status=REFUSED)
+        correct("127.0.0.45", "127.0.0.15")
+        noctua.wait_until(lambda: "control hosts" in desk.ctl(*replace, "2", status=None), 60, "the next fault")
+        assert [row["role"] for row in nodes() if row["name"] == "n1"] != ["not added"]
+        correct('"127.0.0.1:9"', "")
+        assert "n1 is out of the group" in desk.ctl(*replace, "60")
 
 
 def test_init_takes_receivers_also_for_a_node_beside_a_lost_group(desk):

@@ -50,6 +50,7 @@ TEST(each_form_has_one_text) {
 /* Exactly one finding each, at the place of `at` in the section. */
 TEST(mistakes_are_told) {
 #define ONE_FOR_ALL "this is one object for us-east-1 and us-west-2"
+#define SWAPPED "the value for us-east-1 names us-west-2"
 #define LETTERS_16 "abcdefghijklmnop"
 #define LETTERS_64 LETTERS_16 LETTERS_16 LETTERS_16 LETTERS_16
 #define LETTERS_256 LETTERS_64 LETTERS_64 LETTERS_64 LETTERS_64
@@ -102,13 +103,17 @@ TEST(mistakes_are_told) {
         {"{cluster: in-cluster, deployment: a}", NULL, ONE_FOR_ALL},
         {"{kubeconfig: file:a, deployment: a}", NULL, ONE_FOR_ALL},
         {"{kubeconfig: {us-east-1: file:a, us-west-2: file:a}, deployment: a}", NULL, ONE_FOR_ALL},
+        {"{cluster: {us-east-1: 'arn:aws:eks:us-west-2:111122223333:cluster/a', us-west-2: eks/a}, "
+         "deployment: a}",
+         "'arn", SWAPPED},
         {"{cluster: {us-east-1: eks/a, us-west-2: none}, deployment: a}", NULL, "needs 'cluster'"},
         {"{cluster: {us-east-1: eks/a, us-west-2: in-cluster}, deployment: a, "
          "role: 'arn:aws:iam::1:role/a'}",
          "role", "role: only for an EKS cluster"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        bool is_warning = text_equal(rows[i].words, ONE_FOR_ALL);
+        bool is_warning =
+            text_equal(rows[i].words, ONE_FOR_ALL) || text_equal(rows[i].words, SWAPPED);
         enum error_code code = parse_section(rows[i].section);
         const char *at = rows[i].at == NULL ? NULL : strstr(rows[i].section, rows[i].at);
         size_t column = at == NULL ? strlen("    capacity: {app: {") + 1

@@ -146,11 +146,14 @@ TEST(a_probe_must_pass_in_a_standby) {
     static const char *const asking[] = {
         PROBE("readiness", CURL("http://10.0.1.20:7602/services/a/regions/us-west-2/active")),
         PROBE("readiness", GET("/noctua/active")),
+        "'initContainers':[{'readinessProbe':{" GET("/noctua/active") "}}]",
         PROBE("startup", CURL("$(NOCTUA_URL)/lease")),
         PROBE("liveness", GET("/services/a/regions/b/lease")),
     };
     static const char *const harmless[] = {
         PROBE("readiness", GET("/health/active")),
+        PROBE("readiness", GET("/api/regions/active")),
+        PROBE("readiness", CURL("/opt/noctua-shop/bin/activemq")),
         PROBE("readiness", CURL("http://noctua:7602/services/a/primary")),
         "'containers':[{'args':['http://noctua:7602/services/a/regions/b/lease']}]",
     };
