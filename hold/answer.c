@@ -5,6 +5,7 @@
 #include "hold.h"
 
 #define LEASE_MAX_MS 600000
+#define FRESH_MS 3000
 
 /* Reads the number that follows `key`, if the key begins before `end`. */
 static bool find_number(const char *text, const char *end, const char *key, uint64_t *ret) {
@@ -24,7 +25,7 @@ static bool find_number(const char *text, const char *end, const char *key, uint
 
 bool answer_parse(const char *text, struct answer *ret) {
     const char *body = strstr(text, "\r\n\r\n");
-    uint64_t status = 0, size_bytes = 0;
+    uint64_t status = 0, size_bytes = 0, age_ms = 0;
     *ret = (struct answer){0};
     if (body == NULL || strncmp(text, "HTTP/1.", strlen("HTTP/1.")) != 0 ||
         !find_number(text, text + strlen("HTTP/1.1 "), " ", &status) || status > 599 ||
@@ -33,6 +34,7 @@ bool answer_parse(const char *text, struct answer *ret) {
         return false;
     }
     ret->status = (unsigned)status;
+    ret->is_fresh = find_number(text, body, "\r\nNoctua-Age-Ms:", &age_ms) && age_ms < FRESH_MS;
     ret->has_length = find_number(text, body, "\r\nNoctua-Lease-Ms:", &ret->length_ms);
     body += 4;
     for (size_t i = 0; i < sizeof ret->line - 1 && body[i] >= ' ' && body[i] <= '~'; i++) {

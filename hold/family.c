@@ -75,20 +75,29 @@ static long find_parent(const char *name) {
     return end != NULL && strlen(end) > strlen(") S ") ? strtol(end + strlen(") S "), NULL, 10) : 0;
 }
 
-void family_kill(pid_t main, int *ret_status) {
-    while (family_reap(main, ret_status)) {
+static void kill_children(void) {
+    /* The /proc of another namespace has other numbers for the processes. */
+    char own[24] = "";
+    bool is_ours =
+        readlink("/proc/self", own, sizeof own - 1) > 0 && strtol(own, NULL, 10) == getpid();
+    DIR *processes = is_ours ? opendir("/proc") : NULL;
+    for (const struct dirent *at; processes != NULL && (at = readdir(processes)) != NULL;) {
+        pid_t pid = (pid_t)strtol(at->d_name, NULL, 10);
+        if (pid > 0 && find_parent(at->d_name) == getpid()) {
+            (void)kill(pid, SIGKILL);
+            (void)kill(-pid, SIGKILL);
+        }
+    }
+    if (processes != NULL) {
+        (void)closedir(processes);
+    }
+}
+
+bool family_kill(pid_t main, int *ret_status) {
+    for (uint32_t tries = 0; tries < 100 && family_reap(main, ret_status); tries++) {
         (void)kill(-main, SIGKILL);
-        DIR *processes = opendir("/proc");
-        for (const struct dirent *at; processes != NULL && (at = readdir(processes)) != NULL;) {
-            pid_t pid = (pid_t)strtol(at->d_name, NULL, 10);
-            if (pid > 0 && find_parent(at->d_name) == getpid()) {
-                (void)kill(pid, SIGKILL);
-                (void)kill(-pid, SIGKILL);
-            }
-        }
-        if (processes != NULL) {
-            (void)closedir(processes);
-        }
+        kill_children();
         (void)usleep(5000);
     }
+    return !family_reap(main, ret_status);
 }

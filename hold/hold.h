@@ -42,6 +42,7 @@ void options_parse(int argc, char **argv, struct hold_options *ret);
 
 struct answer {
     unsigned status;
+    bool is_fresh; /* the node has lately heard from a quorum */
     bool has_length;
     uint64_t length_ms;            /* of the service's lease; 0 if the service has none */
     uint64_t epoch, expires_in_ms; /* 0 unless the lease is granted */
@@ -68,7 +69,8 @@ pid_t family_start(char **command, uint64_t epoch, const sigset_t *mask);
 /* Collects the children that have ended. If `main` is among them, stores its exit status as a shell
  * would. Returns false if no child is left. */
 bool family_reap(pid_t main, int *ret_status);
-/* Kills every descendant of this process, which must be a subreaper, and waits for their ends. */
-void family_kill(pid_t main, int *ret_status);
+/* Kills every descendant of this process, which must be a subreaper, and waits half a second for
+ * their ends. Returns false if one has survived. */
+bool family_kill(pid_t main, int *ret_status);
 
 #endif

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "hold.h"
@@ -24,6 +25,7 @@ struct keeper {
     sigset_t signals, first_mask;
     pid_t parent;
     bool is_to_end; /* a signal has asked for that */
+    bool has_run;   /* so the options were right, and a corrected spec will make them right again */
 };
 
 /* --- the log: a thread writes it, because standard error may block --- */
@@ -64,7 +66,7 @@ static int await_lease(struct keeper *keeper, struct lease *ret) {
          (void)pause_briefly(keeper)) {
         *ret = nodes_read_lease();
         uint64_t now = now_ms();
-        if (ret->is_mistaken) {
+        if (ret->is_mistaken && !keeper->has_run) {
             say("%s", ret->trouble);
             return HOLD_EXIT_USAGE;
         }
@@ -91,6 +93,8 @@ static int run_command(struct keeper *keeper, uint64_t epoch) {
     const struct hold_options *options = &keeper->options;
     int status = STILL_RUNS;
     uint64_t kill_ms = 0; /* set with SIGTERM, and kept even if the lease is renewed after all */
+    bool was_stopped = false;
+    keeper->has_run = true;
     say("%s holds the lease in epoch %" PRIu64 ": starting %.100s", options->region, epoch,
         options->command[0]);
     pid_t main = family_start(options->command, epoch, &keeper->first_mask);
@@ -99,34 +103,48 @@ static int run_command(struct keeper *keeper, uint64_t epoch) {
         return EXIT_FAILURE;
     }
     while (family_reap(main, &status) && getppid() == keeper->parent &&
-           (kill_ms != 0 ? now_ms() < kill_ms : status == STILL_RUNS)) {
+           (kill_ms == 0 || now_ms() < kill_ms)) {
         struct lease lease = nodes_read_lease();
-        if (kill_ms == 0 && lease.until_ms <= now_ms() + options->grace_ms + KILLS_BEFORE_MS) {
-            kill_ms = lease.until_ms - KILLS_BEFORE_MS;
+        uint64_t grace_end_ms = now_ms() + options->grace_ms;
+        bool is_ending = lease.until_ms <= grace_end_ms + KILLS_BEFORE_MS;
+        /* Processes that the command leaves behind get the grace too. */
+        if (kill_ms == 0 && (is_ending || status != STILL_RUNS)) {
+            kill_ms = is_ending ? lease.until_ms - KILLS_BEFORE_MS : grace_end_ms;
+            was_stopped = status == STILL_RUNS;
             (void)kill(-main, SIGTERM);
-            say("the lease is ending (%s): sent SIGTERM", lease.trouble);
+            if (was_stopped) {
+                say("the lease is ending (%s): sent SIGTERM", lease.trouble);
+            }
             continue;
         }
         int number = pause_briefly(keeper);
         if (number != 0 && status == STILL_RUNS) {
             (void)kill(main, number);
+            /* Reading the terminal may have stopped the command. */
+            (void)kill(-main, keeper->is_to_end ? SIGCONT : 0);
         }
     }
     bool has_ended = !family_reap(main, &status);
-    family_kill(main, &status);
+    if (!family_kill(main, &status)) {
+        /* The end of a container, or of a unit of systemd, ends all of its processes. */
+        say("a process of the command survives SIGKILL, and may work without the lease: giving up");
+        return EXIT_FAILURE;
+    }
     say("the command has ended with status %d%s", status,
         has_ended ? "" : "; SIGKILL ended the rest");
-    if (kill_ms != 0 && options->is_once) {
+    if (was_stopped && options->is_once) {
         return HOLD_EXIT_NOT_DONE;
     }
-    return kill_ms == 0 || keeper->is_to_end ? status : STILL_RUNS;
+    return !was_stopped || keeper->is_to_end ? status : STILL_RUNS;
 }
 
 static int keep(struct keeper *keeper) {
     pthread_t writer;
-    /* In a group of its own, the keeper gets a terminal's signals only once, from its parent. */
-    if (setpgid(0, 0) != 0 || prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 ||
-        pipe2(log_pipe, O_CLOEXEC) != 0 || fcntl(log_pipe[1], F_SETFL, O_NONBLOCK) != 0 ||
+    /* In a group of its own, the keeper gets a terminal's signals only once, from its parent. Under
+     * another name, it survives `pkill noctua-hold`. */
+    if (setpgid(0, 0) != 0 || prctl(PR_SET_NAME, "hold-keeper") != 0 ||
+        prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || pipe2(log_pipe, O_CLOEXEC) != 0 ||
+        fcntl(log_pipe[1], F_SETFL, O_NONBLOCK) != 0 ||
         pthread_create(&writer, NULL, write_log, NULL) != 0) {
         perror("noctua-hold: can't start");
         return EXIT_FAILURE;
@@ -139,7 +157,7 @@ static int keep(struct keeper *keeper) {
         status = status != STILL_RUNS ? status : run_command(keeper, lease.epoch);
     }
     (void)close(log_pipe[1]);
-    (void)pthread_join(writer, NULL);
+    (void)pthread_timedjoin_np(writer, NULL, &(struct timespec){.tv_sec = time(NULL) + 2});
     return status;
 }
 
@@ -166,6 +184,5 @@ int main(int argc, char **argv) {
             (void)kill(child, number);
         }
     }
-    family_kill(child, &status);
-    return status;
+    return family_kill(child, &status) ? status : EXIT_FAILURE;
 }

@@ -15,9 +15,10 @@
 #include "hold.h"
 
 #define POLL_EVERY_MS 1000
-/* A node asks the leader only when it is polled, so its first answer after a pause is 503. */
+/* A node asks the leader only when it is polled, so its first answer after a pause is 503, and
+ * a new lease is seen only at the next poll. Quick polls see it while it is fresh. */
 #define FIRST_POLLS 5
-#define FIRST_POLL_EVERY_MS 200
+#define QUICK_POLL_EVERY_MS 200
 #define TIMEOUT_S 2 /* for connecting, and for each read */
 #define ANSWER_SIZE 2048
 
@@ -111,7 +112,8 @@ static bool find_mistake(const struct answer *answer, char why[HOLD_TEXT_SIZE]) 
     return true;
 }
 
-static void poll_once(struct heard *slot) {
+/* Returns true if the node has granted a lease that is too short for a start. */
+static bool poll_once(struct heard *slot) {
     struct heard now = {.node = slot->node, .kind = SILENT};
     struct answer answer = {0}, route = {0};
     uint64_t asked_ms = 0, unused_ms = 0;
@@ -122,11 +124,11 @@ static void poll_once(struct heard *slot) {
         now.kind = why == NULL ? ANSWERS : SILENT;
         (void)snprintf(now.trouble, sizeof now.trouble, "%.100s: %s", now.node->host,
                        why != NULL                ? why
-                       : answer.expires_in_ms > 0 ? "too little of the lease is left"
+                       : answer.expires_in_ms > 0 ? "no recent renewal"
                                                   : answer.line);
     }
     if (options->is_once && why == NULL && answer.expires_in_ms == 0 &&
-        ask(now.node, false, &unused_ms, &route) == NULL && route.status == 200) {
+        ask(now.node, false, &unused_ms, &route) == NULL && route.status == 200 && route.is_fresh) {
         now.keeps = strncmp(route.line, "KEEP-", strlen("KEEP-")) == 0;
         now.evicts = strncmp(route.line, "EVICT-", strlen("EVICT-")) == 0;
     }
@@ -137,12 +139,14 @@ static void poll_once(struct heard *slot) {
         epoch = answer.epoch;
     }
     (void)pthread_mutex_unlock(&mutex);
+    return answer.expires_in_ms > 0 &&
+           asked_ms + answer.expires_in_ms <= now_ms() + options->grace_ms + HOLD_START_MARGIN_MS;
 }
 
 static void *keep_polling(void *slot) {
     for (uint64_t count = 1;; count++) {
-        uint64_t due_ms = now_ms() + (count < FIRST_POLLS ? FIRST_POLL_EVERY_MS : POLL_EVERY_MS);
-        poll_once(slot);
+        uint64_t due_ms = now_ms();
+        due_ms += poll_once(slot) || count < FIRST_POLLS ? QUICK_POLL_EVERY_MS : POLL_EVERY_MS;
         uint64_t now = now_ms();
         (void)usleep(due_ms > now ? (useconds_t)(due_ms - now) * 1000 : 0);
     }
@@ -155,7 +159,7 @@ void nodes_start(const struct hold_options *given) {
     (void)__nss_configure_lookup("hosts", "files dns");
     for (uint32_t i = 0; i < options->node_count; i++) {
         pthread_t thread;
-        heard[i].node = &options->nodes[i];
+        heard[i] = (struct heard){.node = &options->nodes[i], .trouble = "no node has answered"};
         if (pthread_create(&thread, NULL, keep_polling, &heard[i]) != 0) {
             (void)fputs("noctua-hold: can't start a thread\n", stderr);
             exit(EXIT_FAILURE);

@@ -50,8 +50,8 @@ static void take_node(const char *text, struct hold_options *options) {
     const char *rest = host + length + (has_brackets && host[length] == ']');
     const char *port = rest[0] == '\0' ? "7602" : rest[0] == ':' ? rest + 1 : "";
     unsigned long number = strspn(port, DIGITS) == strlen(port) ? strtoul(port, NULL, 10) : 0;
-    if (length == 0 || length >= sizeof node->host || strpbrk(text, "/, \t\r\n") != NULL ||
-        number == 0 || number > UINT16_MAX) {
+    if (length == 0 || host[0] == '-' || length >= sizeof node->host ||
+        strpbrk(text, "/, \t\r\n") != NULL || number == 0 || number > UINT16_MAX) {
         refuse(
             "--node takes one address, such as n1.example.com:7602 or [2001:db8::1], not '%.100s'",
             text);

@@ -152,7 +152,9 @@ def restart_under_workers(cluster, workers):
         for node in cluster.nodes:
             cluster.restart(node)
             noctua.wait_until(node.is_ready, START_S, f"{node.name} is back")
+        size = cluster.work.stat().st_size
         time.sleep(3)
+        assert cluster.work.stat().st_size > size and all(worker.process.running() for worker in workers), "no work"
         return "ok", {"working": working, "stopped": count("sent SIGTERM") - stopped}
 
     spec = cluster.directory / "spec.yaml"

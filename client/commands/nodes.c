@@ -13,8 +13,8 @@
 #include "views/views.h"
 
 #define LOOK_EVERY_S 1
-#define SETTLES_WITHIN_MS 20000 /* a new node links to all others, and reaches its control hosts   \
-                                 */
+/* Within this time, a new node links to all others and reaches its control hosts. */
+#define SETTLES_WITHIN_MS 20000
 #define NODES_TOLD 16
 
 static int change(const struct options *options, Noctua__MemberRequest__Kind kind,

@@ -183,7 +183,7 @@ static void answer_lease(const struct http_scene *scene, const struct segments *
     if (service == NULL) {
         return;
     }
-    answer->has_lease_length = true;
+    answer->has_lease_length = !scene->view->is_from_disk; /* such a view has no leases */
     answer->lease_length_ms = service->lease_ms;
     answer->lease_ask_ms = service->lease_ms / VIEW_LEASE_ASKS;
     answer->service = (uint32_t)(service - scene->view->services);

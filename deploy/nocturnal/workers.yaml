@@ -46,7 +46,8 @@ spec:
     spec:
       template:
         spec:
-          # A job that got no lease, or was stopped, exits with 75 and is tried again. In the standby it exits with 0.
+          # A job that got no lease, or was stopped, exits with 75 and is tried again. In the standby it exits with 0,
+          # so a job that is due during a move may not run at all. The next one must make up for it.
           restartPolicy: Never
           securityContext: {runAsNonRoot: true, seccompProfile: {type: RuntimeDefault}}
           volumes: [{name: noctua, emptyDir: {}}]

@@ -102,7 +102,7 @@ bool flag; byte kept; /* used within one event */
 /* Ghosts. */
 bool is_confirmed;   /* DECIDE or a death has proved a failure of the users' region, and moves have been open since */
 bool leaves_living;  /* the open move is Noctua's, and leaves a users' region that wasn't dead when it was opened */
-byte arrivals;       /* automatic ones, since `cooldown` was last over */
+byte arrivals;       /* automatic ones, since `cooldown` was last over; each switchover allows one more */
 byte tries;          /* cut-overs of such moves, since users moved, a person cancelled, or one was forgotten */
 
 /* ---- core/move.c and core/lease.c ---------------------------------------------------------- */
@@ -186,7 +186,7 @@ inline replace(r) {
     printf("LOG TURN to region %d\n", r);
     CLAIM(persons_failover_stands, kind != PERSONS_FAILOVER);
     flag = r != users && r != active_region;
-    is_confirmed = is_confirmed || (flag && standing[users] == DEAD);
+    is_confirmed = is_confirmed || (flag && users != active_region && standing[users] == DEAD);
     CLAIM(leaving_has_evidence, r == users || r == active_region || is_confirmed);
     CLAIM(replacement_obeys_overrides, ALLOWS(r) && !IN_MAINTENANCE(users));
     CLAIM(replacement_is_approved, !HAS(ADVISE) || approved_to == r);
@@ -219,7 +219,7 @@ inline arrive() {
 
 #define PEOPLE_ACT(r) \
     :: d_step { HAS(PEOPLE) && !IS_OPEN && (r != active_region || half_moved) && ALLOWS(r) -> \
-        open(SWITCHOVER, r); printf("PERSON orders a switchover to region %d\n", r) } \
+        open(SWITCHOVER, r); arrivals = (arrivals > 1 -> 1 : arrivals); printf("PERSON orders a switchover to region %d\n", r) } \
     :: d_step { HAS(PEOPLE) && (r != active_region || half_moved) && ALLOWS(r) && \
                 (!IS_OPEN || (to == active_region && standing[to] != ALIVE) || \
                  (to != active_region && !has_cut_over && kind != PERSONS_FAILOVER)) -> \

@@ -136,8 +136,12 @@ bool concern_apart(const struct facts *facts, uint32_t service, struct concern *
                         document_region_name(state, s->active), steering->name, there);
             bool can_follow =
                 concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, steering->active);
-            concern_advise(concern, can_follow ? ADVICE(switchover, s->name, there)
-                                               : ADVICE(explain, s->name));
+            bool can_return =
+                !can_follow && concern_move_would_pass(facts, i, EXECUTION_SWITCHOVER, s->active);
+            concern_advise(concern, can_follow   ? ADVICE(switchover, s->name, there)
+                                    : can_return ? ADVICE(switchover, steering->name,
+                                                          document_region_name(state, s->active))
+                                                 : ADVICE(status, s->name));
             return true;
         }
     }

@@ -88,10 +88,9 @@ static void warn_of_companions(const struct state *state, const struct move_prev
             execution_is_moving(&other->execution) ? other->execution.to : other->active;
         if (region != preview->to && set_has_companion(state, preview->service, s)) {
             document_append(
-                warnings,
-                document_format(
-                    "%s uses the same replica set, and stays in %s unless it is moved too.",
-                    other->name, document_region_name(state, region)));
+                warnings, document_format(
+                              "%s uses the same replica set from %s, and needs a move of its own.",
+                              other->name, document_region_name(state, region)));
         }
     }
 }

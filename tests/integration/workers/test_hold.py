@@ -30,6 +30,7 @@ class Node(http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
         self.grants, self.epoch, self.until, self.switch, self.length_s = True, 7, 0, "KEEP", LENGTH_S
+        self.age_ms = 0
         self.address = f"127.0.0.1:{self.server_port}"
 
 
@@ -45,6 +46,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             status, body = 200, f'{{"epoch": {node.epoch}, "expires_in_ms": {int(node.length_s * 1000)}}}\n'
         self.send_response_only(status)
         self.send_header("Noctua-Lease-Ms", str(int(node.length_s * 1000)))
+        self.send_header("Noctua-Age-Ms", str(node.age_ms))
         self.send_header("Content-Length", str(len(body)))
         self.end_headers()
         self.wfile.write(body.encode())
@@ -112,8 +114,30 @@ def test_the_command_ends_if_the_wrapper_is_killed(node, tmp_path, victim):
         resident_kib = [int(re.search(r"VmHWM:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[1])
                         for pid in (process.pid, keeper)]
         assert sum(resident_kib) < 5000
+        assert "noctua-hold" not in Path(f"/proc/{keeper}/comm").read_text()  # `pkill` must leave one of the two
         os.kill(process.pid if victim == "wrapper" else int(keeper), signal.SIGKILL)
         wait_until(lambda: not workers_of(work), 20, "both have ended")
+
+
+@pytest.mark.slow
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_a_command_that_cannot_be_killed_ends_the_wrapper(node):
+    command = ["unshare", "--pid", "--fork", "--kill-child", "setpriv", "--bounding-set=-kill", *words(node.address),
+               "--", "setpriv", "--reuid=65534", "sleep", "60"]
+    with holding(command, stderr=subprocess.PIPE, text=True) as process:
+        assert "starting" in process.stderr.readline()
+        node.grants = False
+        assert process.wait(20) == 1 and "survives SIGKILL" in process.stderr.read()
+
+
+@pytest.mark.slow
+def test_a_worker_waits_while_the_spec_has_no_lease(node):
+    with holding([*words(node.address), "--", "sleep", "60"], stderr=subprocess.PIPE, text=True) as process:
+        assert "starting" in process.stderr.readline()
+        node.length_s = 0
+        assert any("waits" in line and "shop has 0ms" in line for line in process.stderr)
+        node.length_s = LENGTH_S
+        assert any("starting" in line for line in process.stderr)
 
 
 def test_status_and_signals_pass_through(node, tmp_path):
@@ -121,6 +145,8 @@ def test_status_and_signals_pass_through(node, tmp_path):
     done = run(*hold, "sh", "-c", 'read line; echo "$line $NOCTUA_EPOCH"; sleep 600 & exit 42', input="epoch\n",
                env={**os.environ, "NOCTUA_EPOCH": "1"})
     assert (done.returncode, done.stdout) == (42, "epoch 7\n")
+    left = """bash -c 'trap "echo left; exit" TERM; kill -USR1 $PPID; while :; do sleep 0.05; done' &"""
+    assert run(*hold, "sh", "-c", f"trap 'exit 0' USR1; {left} wait").stdout == "left\n"
     done = run(*hold, "no-such-program")
     assert done.returncode == 127 and "can't run no-such-program" in done.stderr
     script = "trap 'echo reloaded' HUP; trap 'exit 3' TERM; echo runs; while :; do sleep 0.05; done"
@@ -138,14 +164,15 @@ def test_status_and_signals_pass_through(node, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("grants, switch, status", [(False, "EVICT", 0), (False, "KEEP", 75), (True, "KEEP", 75)])
-def test_a_cron_job_fails_unless_it_ran_or_belongs_elsewhere(node, grants, switch, status):
-    node.grants, node.switch = grants, switch
-    script = "trap 'exit 0' TERM; echo runs; while :; do sleep 0.05; done"
+@pytest.mark.parametrize("grants, switch, age_ms, status", [
+    (False, "EVICT", 0, 0), (False, "EVICT", 60_000, 75), (False, "KEEP", 0, 75), (True, "KEEP", 0, 75)])
+def test_a_cron_job_fails_unless_it_ran_or_belongs_elsewhere(node, grants, switch, age_ms, status):
+    node.grants, node.switch, node.age_ms = grants, switch, age_ms
+    script = "trap 'echo stops; exit 0' TERM; echo runs; while :; do sleep 0.05; done"
     with holding([*words(node.address), "--once", "--", "sh", "-c", script], stdout=subprocess.PIPE) as process:
         assert process.stdout.readline() == (b"runs\n" if grants else b"")
         node.grants = False
-        assert process.wait(20) == status
+        assert process.wait(20) == status and process.stdout.read() == (b"stops\n" if grants else b"")
 
 
 def test_mistakes_are_named(node):
@@ -155,6 +182,7 @@ def test_mistakes_are_named(node):
             ([HOLD], "name a service"), ([*good, "true"], "write -- before the command 'true'"),
             ([*good, "--"], "after -- the command"), ([*good, "--grace", "5", "--", "true"], "with its unit"),
             ([*good, "--node", "http://n1", "--", "true"], "takes one address"), ([*good, "--nod"], "needs a value"),
+            ([*good, "--node", "--once", "--", "true"], "takes one address"),
             ([*good, "--node", "a,b", "--", "true"], "takes one address"), ([*good, "--x"], "no option --x"),
             ([HOLD, "shop", "--node", "n1", "--", "true"], "AWS_REGION"),
             ([*words(node.address, service="a/b"), "--", "true"], "can't be the name of a service"),
@@ -191,3 +219,22 @@ def test_workers_follow_a_switchover_without_overlap(bare_group, tmp_path):
         wait_until(lambda: work_in(files[WEST]), 20, "west works")
         assert not workers_of(files[EAST])
     assert work_in(files[EAST])[-1] < work_in(files[WEST])[0] and work_in(files[EAST])[-1][1] < work_in(files[WEST])[0][1]
+
+
+@pytest.mark.slow
+def test_a_worker_outlasts_a_lost_quorum_with_the_shortest_lease(bare_group, tmp_path):
+    """The only node that answers has restarted, and knows no lease. Later, nobody else polls the lease."""
+    group, work = bare_group, tmp_path / "work"
+    serve(group, extra="      lease: 4400ms\n")
+    first, *others = group.nodes.values()
+    command = [*words(f"127.0.0.1:{first.http_port}", service="nocturnal"), "--", "bash", "-c", STUBBORN, work]
+    with holding(command) as process:
+        wait_until(lambda: workers_of(work), 20, "it works")
+        for node in (*others, first):
+            node.terminate()
+        first.start()
+        wait_until(lambda: not workers_of(work), 20, "the lease has ended")
+        wait_until(lambda: first.says_ok(f"/services/nocturnal/regions/{EAST}/active"), 20, "old answers")
+        assert run(*command[:-5], "--once", "--", "true").returncode == 75 and process.poll() is None
+        others[0].start()
+        wait_until(lambda: workers_of(work), 30, "it works again")

@@ -52,7 +52,7 @@ def test_status_and_the_preview_name_a_service_that_stays(bare_group, world, tmp
             group.wait_for_health(name=name)
         assert apart() == []
         moved = group.ctl("switchover", "nocturnal", "--to", WEST, "--yes", "--wait", "60")
-        assert f"admin uses the same replica set, and stays in {EAST}" in " ".join((moved.stdout + moved.stderr).split())
+        assert f"admin uses the same replica set from {EAST}" in " ".join((moved.stdout + moved.stderr).split())
         advice = f"noctuactl switchover admin --to {WEST}"
         noctua.wait_until(lambda: apart() == [
             ("admin", f"it is in {EAST}, but nocturnal and the primary are in {WEST}", advice, None)], 30, "the concern")

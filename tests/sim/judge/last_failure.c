@@ -281,8 +281,8 @@ static void allow_for_restart(struct sim *sim, struct demand *demands, uint32_t 
     sim->last_failure.killed = node_state(killed) == NULL ? killed : NULL;
 }
 
-/* The wait for the destination's copies has ended in vain, and the rule prefers a third region. */
-static bool lacks_copies_for_good(const struct state *state, uint32_t s) {
+/* The wait for the destination's copies has ended, and the rule prefers a third region. */
+static bool is_outranked_after_wait(const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct step *wait = execution_find_step(&service->execution, STEP_CAPACITY);
     return wait != NULL && step_is_ended(wait->phase) &&
@@ -323,7 +323,7 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
                 demand->is_redirected = true; /* a cold standby hasn't started */
                 demand->end_us = sim->now_us + switch_within_us(sim, s, &before->services[s]);
             } else if (demand->phase == AWAITS_SWITCH && !demand->awaits_turn &&
-                       lacks_copies_for_good(state, s)) {
+                       is_outranked_after_wait(state, s)) {
                 demand->awaits_turn = true; /* a redirection comes only after `confirm` */
                 demand->end_us += state->spec.services[s].policy.confirm_ms * SIM_MS;
             } else if (demand->phase == AWAITS_END && sim->last_failure.by_latch > 0) {

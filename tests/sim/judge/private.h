@@ -173,8 +173,7 @@ struct judged_move {
     uint32_t users; /* the region to which Noctua has last sent them */
     uint32_t active, to;
     bool has_evidence;         /* DECIDE began it, or a move that it replaces */
-    bool has_left_dead_region; /* it has switched, and the users are still in a region that is dead
-                                */
+    bool has_left_dead_region; /* it has switched, and the users' region is dead */
     bool is_replaceable, has_switched, has_stages;
     bool has_lapsed_takeover; /* it replaced another move, and then lapsed */
 };
@@ -272,8 +271,11 @@ struct judged {
     uint64_t slots_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* dealt with last; 0: none */
     uint64_t begun_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* the last that began a run, at level 3 */
     uint64_t slots_begun, slots_missed;
-    uint64_t shown_ms;     /* the latest time that a majority of clocks has ever shown */
-    struct eids run_steps; /* that have started, by the log */
+    /* What a majority of the members' clocks has shown, and that of the previous members. */
+    struct {
+        uint64_t nodes_index, now_ms, before_ms;
+    } clocks;
+    struct eids run_steps;                  /* that have started, by the log */
     uint64_t served_us[WORLD_SERVICE_MAX];  /* users of that service, last */
     uint64_t hindered_us[WORLD_REGION_MAX]; /* a cluster's API last failed, or said that no more
                                              * copies come */

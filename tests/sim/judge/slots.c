@@ -99,7 +99,8 @@ static void judge_slot(struct sim *sim, const struct state *state, const struct 
                    (unsigned long long)c->slot_ms);
     }
     /* By the clocks that nodes have shown; or in truth, as a leader reckons a silent node's. */
-    uint64_t shown_ms = sim->judged->shown_ms;
+    uint64_t shown_ms = judged_majority_clock_ms(sim, state);
+    shown_ms = shown_ms > sim->judged->clocks.before_ms ? shown_ms : sim->judged->clocks.before_ms;
     uint64_t latest_ms = (shown_ms > true_ms(sim) ? shown_ms : true_ms(sim)) + CLOCKS_APART_MS;
     if (!is_slot(&runbook->schedule, c->slot_ms) || c->slot_ms > latest_ms) {
         sim_broken(sim, "a slot is at its time (29)", "%s of %llu", c->runbook,
@@ -122,8 +123,12 @@ static void judge_slot(struct sim *sim, const struct state *state, const struct 
 
 void judge_slots(struct sim *sim, const struct state *state, const struct command *command) {
     /* A leader may have proposed the entry before the group's members changed. */
-    uint64_t shown_ms = judged_majority_clock_ms(sim, state);
-    sim->judged->shown_ms = shown_ms > sim->judged->shown_ms ? shown_ms : sim->judged->shown_ms;
+    struct judged *judged = sim->judged;
+    if (state->nodes_index != judged->clocks.nodes_index) {
+        judged->clocks.nodes_index = state->nodes_index;
+        judged->clocks.before_ms = judged->clocks.now_ms;
+    }
+    judged->clocks.now_ms = judged_majority_clock_ms(sim, state);
     bool begun = state_find_run(state, state->applied_index) != NULL;
     for (uint32_t s = 0; s < state->spec.service_count && s < WORLD_SERVICE_MAX; s++) {
         const struct spec_service *service = &state->spec.services[s];

@@ -176,6 +176,15 @@ enum score_limit score_limit_at_end(const struct score *score, uint32_t zone, ui
                                               : LIMIT_WAY_CLOSED;
 }
 
+/* A run for the region has failed, and the region has lacked a part at every moment since. */
+static bool is_spoilt_by_run(const struct score *score, uint32_t region, uint32_t time) {
+    bool is_spoilt = score->samples[time].regions[region].has_failed_run;
+    for (uint32_t t = time; t > 0 && score->samples[t].regions[region].has_failed_run; t--) {
+        is_spoilt = is_spoilt && score->samples[t].regions[region].is_deprived;
+    }
+    return is_spoilt;
+}
+
 enum score_limit score_limit_of_trip(const struct score *score, const struct trip *trip) {
     const struct region_sample *left = &score->samples[trip->sent].regions[trip->from];
     /* A late change may have sent users to a region that the service had left already. */
@@ -188,6 +197,9 @@ enum score_limit score_limit_of_trip(const struct score *score, const struct tri
     }
     if (left->is_deprived && !left->can_have_primary) {
         return LIMIT_MONGO;
+    }
+    if (is_spoilt_by_run(score, trip->from, trip->sent)) {
+        return LIMIT_FAILED_RUN;
     }
     /* The move can't be undone, and nobody knows which store the failed run has left writable.
      * Holding the users would strand them whenever the run had already moved the store. */
