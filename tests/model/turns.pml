@@ -102,7 +102,8 @@ bool flag; byte kept; /* used within one event */
 /* Ghosts. */
 bool is_confirmed;   /* DECIDE or a death has proved a failure of the users' region, and moves have been open since */
 bool leaves_living;  /* the open move is Noctua's, and leaves a users' region that wasn't dead when it was opened */
-byte arrivals;       /* automatic ones, since `cooldown` was last over; each switchover allows one more */
+bool is_ordered;     /* the open move is a switchover, or TURN has replaced one with it */
+byte arrivals;       /* automatic ones, since `cooldown` was last over */
 byte tries;          /* cut-overs of such moves, since users moved, a person cancelled, or one was forgotten */
 
 /* ---- core/move.c and core/lease.c ---------------------------------------------------------- */
@@ -154,7 +155,7 @@ byte tries;          /* cut-overs of such moves, since users moved, a person can
 inline close() {
     kind = 0; lease = 0; promote = 0; to = 0; approved_to = NOWHERE;
     has_switched = false; has_cut_over = false; may_lapse = false; has_evidence = false; is_exempt = false;
-    leaves_living = false
+    leaves_living = false; is_ordered = false
 }
 
 inline break_off(by_person) {
@@ -190,9 +191,9 @@ inline replace(r) {
     CLAIM(leaving_has_evidence, r == users || r == active_region || is_confirmed);
     CLAIM(replacement_obeys_overrides, ALLOWS(r) && !IN_MAINTENANCE(users));
     CLAIM(replacement_is_approved, !HAS(ADVISE) || approved_to == r);
-    kept = (has_evidence || flag) + 2 * is_exempt; flag = false;
+    kept = (has_evidence || flag) + 2 * is_exempt + 4 * is_ordered; flag = false;
     open((r == users -> UNDOING : FAILOVER), r);
-    has_evidence = kept & 1; is_exempt = kept >> 1; kept = 0
+    has_evidence = kept & 1; is_exempt = kept >> 1 & 1; is_ordered = kept >> 2; kept = 0
 }
 
 inline arrive() {
@@ -200,7 +201,7 @@ inline arrive() {
     :: users != to ->
         was_exempt = is_exempt; tries = 0;
         if
-        :: HAS(COOLDOWN) && IS_AUTOMATIC -> cooldown = true; arrivals++
+        :: HAS(COOLDOWN) && IS_AUTOMATIC -> cooldown = true; arrivals = (is_ordered -> 1 : arrivals + 1)
         :: else -> arrivals = (arrivals > 1 -> 1 : arrivals) /* a person's move allows another exemption */
         fi;
         CLAIM(moves_are_bounded, arrivals <= 2)
@@ -219,7 +220,7 @@ inline arrive() {
 
 #define PEOPLE_ACT(r) \
     :: d_step { HAS(PEOPLE) && !IS_OPEN && (r != active_region || half_moved) && ALLOWS(r) -> \
-        open(SWITCHOVER, r); arrivals = (arrivals > 1 -> 1 : arrivals); printf("PERSON orders a switchover to region %d\n", r) } \
+        open(SWITCHOVER, r); is_ordered = HAS(COOLDOWN); printf("PERSON orders a switchover to region %d\n", r) } \
     :: d_step { HAS(PEOPLE) && (r != active_region || half_moved) && ALLOWS(r) && \
                 (!IS_OPEN || (to == active_region && standing[to] != ALIVE) || \
                  (to != active_region && !has_cut_over && kind != PERSONS_FAILOVER)) -> \
