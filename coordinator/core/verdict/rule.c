@@ -207,10 +207,13 @@ static void note_failure(const struct judging *j, uint32_t r) {
 
 /* Returns the time from which the death of the users' region is certain, or 0 if there is no doubt.
  * A region that fails many probes may be voted down for `confirm` by chance, while it still serves
- * users. If the region's nodes are silent too, chance is no explanation. */
+ * users. A region that hasn't answered since the users arrived may still be starting, which matters
+ * if the destination doesn't answer either. If the region's nodes are silent too, there is no
+ * doubt. */
 static uint64_t find_certain_ms(const struct judging *j) {
     const struct situation *is = j->is;
-    if (!j->is_lost || !is->had_errors || is->regions[is->users].is_silent) {
+    bool may_start = j->ruling->trial_ms != 0 && is_leaving(j) && is_voted_down(j, j->move->to);
+    if (!j->is_lost || !(is->had_errors || may_start) || is->regions[is->users].is_silent) {
         return 0;
     }
     uint64_t certain_ms = is->last->certain_ms != 0 ? is->last->certain_ms : RULING_UNDATED;
@@ -716,8 +719,8 @@ static struct judging begin_judging(const struct situation *is, struct ruling *r
         note_failure(&j, is->order[i]);
         note_doubt(&j, is->order[i]);
     }
-    ruling->certain_ms = find_certain_ms(&j);
     ruling->trial_ms = find_trial_ms(&j);
+    ruling->certain_ms = find_certain_ms(&j);
     note_backoff(&j);
     return j;
 }

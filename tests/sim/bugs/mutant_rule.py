@@ -37,6 +37,11 @@ RULE_MUTANTS = {
         features="steer-config,lease,errors",
     ),
     # 2. Candidates are ranked.
+    "starting-region-deprived": clause(
+        "a region whose late copies are just starting loses its parts to one that is down",
+        "!(is->had_errors || may_start)",
+        "!(is->had_errors || (may_start && false))",
+    ),
     "switchover-keeps-one-candidate": clause(
         "users stay in a dead region although a third region could get them from a switchover",
         "!(j->is_lost && j->move->has_left_dead_region);",

@@ -344,6 +344,17 @@ TEST(test_it_is_none_for_users_whose_own_region_never_answered) {
     EXPECT(EAST, PREPARING, NOT_STARTED);
 }
 
+/* The users' region may be about to answer, since a move ends just when its copies are ready. */
+TEST(test_a_region_on_trial_keeps_its_parts_for_a_while_unless_the_destination_answers) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    is.promotes = is.has_parts = true;
+    make_cold(WEST);
+    ruling.trial_ms = 1;
+    EXPECT(WEST, PREPARING, STARTING);
+    is.now_ms += 30000;
+    EXPECT(WEST, CUT_OVER, STARTING);
+}
+
 TEST(test_nor_is_one_that_has_answered_and_died) {
     begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
     make_cold(WEST);
