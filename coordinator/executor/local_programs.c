@@ -132,7 +132,10 @@ static void follow_program(struct local_programs *programs, uint32_t place,
     (void)run_step_text(run, run->step, errand->command);
     if (starts) {
         (void)TEXT_COPY(errand->service, run->service);
-        (void)TEXT_COPY(errand->from, run->to[0] == '\0' ? step->region : run->from);
+        /* A person's run may go on after the service has moved to the region that it was to leave.
+         */
+        const char *left = text_equal(run->from, step->region) ? "" : run->from;
+        (void)TEXT_COPY(errand->from, run->to[0] == '\0' ? step->region : left);
         (void)TEXT_COPY(errand->to, run->to[0] == '\0' ? "" : step->region);
         errand->move_kind = move_kind_of(state, run);
         errand->epoch = state->services[state_find_service(state, run->service)].epoch;

@@ -291,8 +291,7 @@ enum error_code program_start(const struct program_request *request, struct erro
     judge_program(node, request->id, request->command);
     if (program.is_of_store) {
         judge_others(sim, program.service);
-        if (text_equal(request->from, request->to) &&
-            state_has(node_state(node), FEATURE_MENDING_HOLDS)) {
+        if (text_equal(request->from, request->to)) {
             sim_broken(sim, "a run leads to another region (36)", "%s is to leave %s for %s",
                        request->id, request->from, request->to);
         }
