@@ -183,8 +183,8 @@ class Worker(Client):
         """An operator starts the worker anew when a node has been replaced."""
         nodes = [f"--node=127.0.0.1:{node.http_port}" for node in self.cluster.nodes
                  if node.region in (self.place, WITNESS)]
-        command = [*network.inside(self.place), noctua.HOLD, "api", f"--region={self.place}", "--grace=100ms", *nodes, "--",
-                   "bash", "-c", self.WORK + self.SCRIPTS[self.subject[0]], self.cluster.work, self.place]
+        command = [*network.inside(self.place), noctua.HOLD, "api", f"--region={self.place}", "--grace=100ms", *nodes,
+                   "--", "bash", "-c", self.WORK + self.SCRIPTS[self.subject[0]], self.cluster.work, self.place]
         process = Process(self.name, command, self.cluster.directory / f"{self.name.replace('/', '-')}.log")
         if self.process is None or self.process.arguments != process.arguments:
             self.end()

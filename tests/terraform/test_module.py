@@ -244,7 +244,8 @@ def test_a_private_group_can_be_made_and_destroyed(tmp_path):
         assert links(machines, "private") == all_pairs("n1", "n2", "n3")
         for name, machine in machines.items():
             assert machine["address"] is None and machine["policies"] == []
-            assert f"{name},{machine['region']},{machine['private']}" in (example.folder / "install-nocturnal.sh").read_text()
+            script = (example.folder / "install-nocturnal.sh").read_text()
+            assert f"{name},{machine['region']},{machine['private']}" in script
         example.apply("-var=discard=true")
         example.tofu("destroy", "-auto-approve")
         assert account.machines() == {}

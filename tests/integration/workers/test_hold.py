@@ -218,7 +218,8 @@ def test_workers_follow_a_switchover_without_overlap(bare_group, tmp_path):
         group.ctl("switchover", "nocturnal", "--to", WEST, "--yes", "--wait", "60")
         wait_until(lambda: work_in(files[WEST]), 20, "west works")
         assert not workers_of(files[EAST])
-    assert work_in(files[EAST])[-1] < work_in(files[WEST])[0] and work_in(files[EAST])[-1][1] < work_in(files[WEST])[0][1]
+    assert work_in(files[EAST])[-1] < work_in(files[WEST])[0]
+    assert work_in(files[EAST])[-1][1] < work_in(files[WEST])[0][1]
 
 
 @pytest.mark.slow

@@ -20,7 +20,8 @@ def test_ready_warns_of_a_scheduler_until_the_lease_is_polled(tmp_path):
             for name in ("api", "consumer", "nocturnal-app", "scheduler"):
                 container = {"name": name, "image": name, "ports": [{"containerPort": 80}] * (name == "api")}
                 world.kubernetes(region, object=f"deployments/nocturnal/{name}", create={
-                    "replicas": int(region == EAST or name == "consumer"), "template": {"spec": {"containers": [container]}}})
+                    "replicas": int(region == EAST or name == "consumer"),
+                    "template": {"spec": {"containers": [container]}}})
         with running_group(tmp_path / "group", world, inspect="200ms") as group:
             def wait_for_advice(*advice):
                 expected = [f"scheduler would run in both regions after a move or an early raise: {a}" for a in advice]
@@ -55,6 +56,7 @@ def test_status_and_the_preview_name_a_service_that_stays(bare_group, world, tmp
         assert f"admin uses the same replica set from {EAST}" in " ".join((moved.stdout + moved.stderr).split())
         advice = f"noctuactl switchover admin --to {WEST}"
         noctua.wait_until(lambda: apart() == [
-            ("admin", f"it is in {EAST}, but nocturnal and the primary are in {WEST}", advice, None)], 30, "the concern")
+            ("admin", f"it is in {EAST}, but nocturnal and the primary are in {WEST}", advice, None)],
+            30, "the concern")
         group.ctl(*advice.split()[1:], "--yes", "--wait", "60")
         assert apart() == []
