@@ -61,7 +61,7 @@ struct lease {
 };
 
 uint64_t now_ms(void);
-void nodes_start(const struct hold_options *options);
+void nodes_start(const struct hold_options *given);
 struct lease nodes_read_lease(void);
 
 /* Starts the command in a process group of its own, with the signal mask `mask`. Returns its id. */
