@@ -174,7 +174,7 @@ class LeaseHolder(Client):
 class Worker(Client):
     """A program under noctua-hold. All workers append to one file, whose lines are thus in the order of the work."""
 
-    WORK = 'work() { while :; do echo "$1 $NOCTUA_EPOCH" >>"$0"; read -t 0.05 <> <(:); done; }; '
+    WORK = 'work() { while :; do echo "$1 $NOCTUA_EPOCH" >>"$0"; read -t 0.05; done <> <(:); }; '
     SCRIPTS = {"polite": 'work "$1"',
                "stubborn": 'trap "" TERM; export -f work; setsid bash -c \'work "$1"\' "$0" "$1" & work "$1"'}
     process = None
