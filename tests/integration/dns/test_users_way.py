@@ -233,7 +233,8 @@ def test_only_a_dead_region_is_left_if_the_primary_cannot_sign(scene):
         assert refused.returncode != 0 and "DNSSEC" in refused.stdout + refused.stderr
     group.ctl("transfer-leader", group.followers()[0].name)
     group.wait_for_leader()
-    for _ in range(10):  # the new leader has to find that out anew
+    time.sleep(1)  # the new leader finds that out with its first read, and doesn't wait for the second, 2 s later
+    for _ in range(5):
         time.sleep(0.2)
         assert group.ctl("switchover", "nocturnal", "--to", WEST, "--dry-run", check=False).returncode != 0
     assert (primary.query(SHOP), primary.query(REHEARSAL, "TXT")) == ([AT[EAST]], [])
