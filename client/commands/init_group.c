@@ -437,8 +437,9 @@ static enum error_code leave_out_predecessor(const char *added, struct init_grou
             char region[NAME_SIZE + 2] = "";
             (void)TEXT_APPEND(region, ",%s,", node->region);
             if (strstr(added, region) == NULL) {
-                return error_set(error, ERROR_INVALID, "%s in %s has that address", node->name,
-                                 node->region);
+                return error_set(error, ERROR_INVALID,
+                                 "%s in %s has that address: correct the address or the region",
+                                 node->name, node->region);
             }
             (void)TEXT_COPY(group->predecessor, node->name);
             *node = group->nodes[--group->node_count];

@@ -71,9 +71,12 @@ def run(*command, **more):
 @contextlib.contextmanager
 def holding(command, **more):
     with subprocess.Popen(command, **more) as process:
+        limit = threading.Timer(120 * noctua.PATIENCE, process.kill)  # ends any read of its output
+        limit.start()
         try:
             yield process
         finally:
+            limit.cancel()
             process.kill()
 
 
