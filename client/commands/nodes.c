@@ -43,7 +43,7 @@ int run_nodes_accept_regions(const struct options *options) {
 
 /* What the leader says of one node. */
 struct seen {
-    bool is_member, has_vote, leads, joins;
+    bool is_linked, is_member, has_vote, leads, joins;
     uint64_t behind;
 };
 
@@ -53,10 +53,11 @@ static struct seen find(const json_t *document, const char *name) {
     for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
         const char *role = field_text(node, "role");
-        if (!text_equal(field_text(node, "name"), name) || text_equal(role, "not added")) {
+        if (!text_equal(field_text(node, "name"), name)) {
             continue;
         }
-        seen.is_member = true;
+        seen.is_linked = json_is_true(json_object_get(node, "link"));
+        seen.is_member = !text_equal(role, "not added");
         seen.leads = text_equal(role, "leader");
         seen.joins = text_equal(role, "joining") || text_equal(role, "silent");
         seen.has_vote = seen.leads || text_equal(role, "follower");
@@ -168,10 +169,23 @@ int run_nodes_remove(const struct options *options) {
     return remove_node(options, options->arguments[0], !options->yes);
 }
 
+static uint64_t patience_ms(const struct options *options) {
+    bool is_hurried = options->wait_ms > 0 && options->wait_ms < SETTLES_WITHIN_MS;
+    return is_hurried ? options->wait_ms : SETTLES_WITHIN_MS;
+}
+
 static int add_and_wait(const struct options *options, const char *name) {
     struct seen node;
     uint64_t begun_ms = clock_boottime_ms(&clock_system);
     int status = read_node(options, name, &node);
+    /* A script may have started the node a moment ago. The leader refuses a node without a link. */
+    while (status == EXIT_DONE && !node.is_member && !node.is_linked &&
+           clock_boottime_ms(&clock_system) - begun_ms < patience_ms(options)) {
+        (void)fprintf(output_for_words(options), "waiting for %s to answer\n", name);
+        (void)fflush(stdout);
+        (void)sleep(LOOK_EVERY_S);
+        status = read_node(options, name, &node);
+    }
     if (status == EXIT_DONE && !node.has_vote && !node.joins) {
         status = change(options, NOCTUA__MEMBER_REQUEST__KIND__ADD, name);
     }
@@ -223,9 +237,7 @@ static void find_fault(const json_t *document, const char *name, const char *old
 
 /* A faulty node would weaken the group, unless the node that it replaces is silent anyway. */
 static int await_soundness(const struct options *options, const char *name, const char *old) {
-    bool is_hurried = options->wait_ms > 0 && options->wait_ms < SETTLES_WITHIN_MS;
-    uint64_t end_ms =
-        clock_boottime_ms(&clock_system) + (is_hurried ? options->wait_ms : SETTLES_WITHIN_MS);
+    uint64_t end_ms = clock_boottime_ms(&clock_system) + patience_ms(options);
     for (;; (void)sleep(LOOK_EVERY_S)) {
         char fault[REASON_SIZE];
         int status;

@@ -345,7 +345,6 @@ def test_every_node_is_replaced_without_a_restart(own_network, desk):
             assert f"noctuad install < prod/{new}.bundle" in said and f"nodes replace OLD {new}" in said
             processes[old - 1].kill()
             processes.append(start_node(desk, "prod", new, {}))
-            noctua.wait_until(lambda name=new: re.search(f"{name} .* not added", desk.ctl("nodes")), 20, "it is known")
             desk.ctl("nodes", "replace", f"n{old}", new, "--wait", "60")
             if old == 2:
                 colleague.ctl("status")
