@@ -90,6 +90,7 @@ static void on_timer(uv_timer_t *timer) {
         return;
     }
     state_pending(executor_state(executor), on_effect, executor);
+    executor_look_out(executor);
     if (has_work(executor) && !uv_is_active((const uv_handle_t *)timer)) {
         uv_timer_start(timer, on_timer, time_until_next_task_ms(executor), 0);
     }
@@ -165,25 +166,6 @@ const char *executor_trouble(const struct executor *executor, const char *servic
         }
     }
     return "";
-}
-
-bool executor_has_read_change(const struct executor *executor, uint32_t service) {
-    const struct state *state = executor_state(executor);
-    for (uint32_t i = 0; i < executor->task_count; i++) {
-        const struct task *task = &executor->tasks[i];
-        char eid[EID_SIZE], fence[FENCE_SIZE];
-        uint32_t s;
-        if (!task->fence_present || !task_locate(task, &s) || s != service) {
-            continue;
-        }
-        const struct step *step = task_step(task, s);
-        step_eid(state, s, task->step, eid);
-        fence_format(fence, state->cluster, eid);
-        if (step->kind == STEP_DNS && !step_is_latch(step) && text_equal(task->fence_read, fence)) {
-            return true;
-        }
-    }
-    return false;
 }
 
 void executor_close(struct executor *executor, void (*on_closed)(void *context), void *context) {

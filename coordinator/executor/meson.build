@@ -7,6 +7,7 @@ executor_sources = files(
   'leader.c',
   'leases.c',
   'local_programs.c',
+  'lookout.c',
   'program_errands.c',
   'run_programs.c',
   'run_work.c',

@@ -413,6 +413,7 @@ static void on_read_to_resolve(void *context, const struct error *error,
         return;
     }
     task_keep_fence(task, reading);
+    task_note_fence(task, reading);
     struct target_reading seen = {
         .sync =
             change_wrote(task, service, task->fence_read) ? syncs[reading->sync] : TARGET_NOT_ASKED,

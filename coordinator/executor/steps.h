@@ -44,6 +44,13 @@ bool task_end_if_records_must_stay(struct task *task, uint32_t service, const st
  * leadership. */
 void task_attempt(struct task *task, uint32_t service, task_send_cb send);
 
+/* --- lookout.c: whether a change of DNS without a reply has taken effect --- */
+
+/* Notes whether `reading` shows the step's change of the records, for executor_has_read_change. */
+void task_note_fence(struct task *task, const struct driver_reading *reading);
+/* Starts a read of one zone whose change has no reply, if such a read is due. */
+void executor_look_out(struct executor *executor);
+
 /* --- set_steps.c: steps on a replica set whose requests carry no fence --- */
 
 /* Runs one round of `promote` or `write`: reads the set, and then ends the step, waits, or attempts

@@ -137,6 +137,10 @@ static struct played_request *ask_fenced(struct driver *driver, const struct dri
 static void driver_reads(struct driver *driver, const struct driver_target *target,
                          const char *change_id, driver_read_cb on_read, void *context) {
     struct scene *scene = (struct scene *)((char *)driver - offsetof(struct scene, driver));
+    if (target->family == FAMILY_ZONE && target->zone.is_background && !scene->holds_background) {
+        on_read(context, &(const struct error){ERROR_TIMEOUT, "no answer"}, NULL);
+        return;
+    }
     struct played_request *request = ask_fenced(driver, target, context);
     (void)TEXT_COPY(request->change_id, change_id);
     request->on_read = on_read;
@@ -577,7 +581,8 @@ const struct step *scene_step(const struct scene *scene, uint32_t s, uint32_t st
     return &scene->group.state->services[s].execution.steps[step];
 }
 
-void scene_begin_poller(const struct scene *scene, struct poller *poller) {
+void scene_begin_poller(struct scene *scene, struct poller *poller) {
+    scene->holds_background = true;
     poller_begin(poller,
                  &(struct poller_schedule){.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED});
     poller_lead(poller, true, scene->group.term);

@@ -87,6 +87,7 @@ struct scene {
     enum driver_sync changes[SCENE_CHANGE_MAX]; /* "C<place>" */
     uint32_t change_count;
     uint32_t reads, sends; /* ever asked for */
+    bool holds_background; /* else a background read of a zone fails at once, uncounted */
     bool asks_step_down;   /* an act that is refused has asked a primary to step down */
     bool refuses_for_good; /* what is refused, is for what it says */
 };
@@ -152,7 +153,7 @@ const struct step *scene_step(const struct scene *scene, uint32_t s, uint32_t st
 struct played_target *scene_target(struct scene *scene, const char *service, const char *zone);
 
 /* Starts a poller as main/round.c does on a new leader. */
-void scene_begin_poller(const struct scene *scene, struct poller *poller);
+void scene_begin_poller(struct scene *scene, struct poller *poller);
 /* Frees a poller that has been closed. */
 void scene_end_poller(struct scene *scene, struct poller *poller);
 

@@ -30,6 +30,26 @@ TEST(test_sent_once_for_each_attempt, PLAYED) {
     assert_int_equal(scene->proposal_count, 0);
 }
 
+TEST(test_the_zone_is_read_each_second_while_a_reply_is_overdue, PLAYED) {
+    struct scene *scene = *state;
+    struct played_request *send = bring_to_sent(scene);
+    scene->holds_background = true;
+    static const uint32_t open_requests[] = {1, 1, 1, 2, 2, 3, 3, 4};
+    for (size_t i = 0; i < ARRAY_LENGTH(open_requests); i++) {
+        scene_pass_ms(scene, 500);
+        scene_turn(scene);
+        assert_int_equal(scene->request_count, open_requests[i]);
+    }
+    scene_answer(scene, scene->requests[1]);
+    assert_false(executor_has_read_change(scene->executor, 0));
+    assert_true(scene_land(scene, send));
+    scene_answer(scene, scene->requests[1]);
+    assert_true(executor_has_read_change(scene->executor, 0));
+    scene_pass_ms(scene, 5000);
+    scene_turn(scene);
+    assert_int_equal(scene->request_count, 2); /* the executor's close waits for both */
+}
+
 TEST(test_at_the_deadline_it_is_sent, PLAYED) {
     struct scene *scene = *state;
     struct played_proposal *attempt = applied_attempt(scene);
