@@ -160,8 +160,9 @@ static void on_lease_barrier(void *context, enum error_code error) {
         return;
     }
     struct lease_answer answer = {.boot = request.boot, .number = request.number};
-    leases_grant(&node->leases, node->state, request.services, clock_boottime_ms(node->clock),
-                 &answer);
+    uint64_t now_ms = clock_boottime_ms(node->clock);
+    leases_doubt_only(&node->leases, inspector_doubted_leases(node->inspector), now_ms);
+    leases_grant(&node->leases, node->state, request.services, now_ms, &answer);
     if (request.from == node->id) {
         node_on_lease(node, &answer);
     } else {

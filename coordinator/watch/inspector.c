@@ -16,6 +16,8 @@
 /* The pause between two reads. Route 53 allows an account ten requests a second, and moves need
  * them more than the inspector does. */
 #define GAP_MS 500
+#define FIRST_GAP_MS 100 /* the pause in the first round, for which leases may be waiting */
+#define HANGS_MS 2000    /* no lease waits for a read that takes longer */
 /* The inspector pauses during moves, but only this long, so that a stuck move doesn't hide the
  * problems of other services. */
 #define YIELD_MS 60000
@@ -33,6 +35,9 @@ struct inspector {
     /* When the round began. It is 0 if the next round must follow at once, because this one has
      * found a successor, who is probably adopting further services. */
     uint64_t round_ms;
+    uint64_t read_ms; /* when the last read began */
+    /* The first round after an election or a new spec reads only the services with a lease. */
+    bool is_first_round;
     /* The target that is being read: the index of its service, and its index within that service. A
      * service's targets are numbered from 0: its zones, then its replica set if Noctua writes the
      * set's config, then its latch. */
@@ -161,7 +166,7 @@ static void read_due_set(struct inspector *inspector);
 static void advance_to_next_target(struct inspector *inspector) {
     if (!inspector->is_out_of_turn) {
         inspector->target_index++;
-        poller_continue_in(&inspector->poller, GAP_MS);
+        poller_continue_in(&inspector->poller, inspector->is_first_round ? FIRST_GAP_MS : GAP_MS);
         read_due_set(inspector);
         return;
     }
@@ -274,6 +279,7 @@ static void read_target(struct inspector *inspector, const struct state *state) 
         }
     }
     poller_begin_request(&inspector->poller);
+    inspector->read_ms = poller_now_ms(&inspector->poller);
     struct error silence;
     if (kind == KIND_LATCH && bucket_is_silent(inspector, &state->spec, &silence)) {
         on_target_read(inspector, &silence, NULL);
@@ -304,10 +310,22 @@ static void read_due_set(struct inspector *inspector) {
     }
 }
 
+/* Only a read of the fence stops this group from granting a lease beside a successor. So the
+ * inspector reads the targets of a service with a lease even during moves, and twice in each
+ * `inspect.every`, which leaves time for an election. */
+static bool has_any_lease(const struct spec *spec) {
+    bool has = false;
+    for (uint32_t s = 0; s < spec->service_count; s++) {
+        has = has || spec->services[s].policy.lease_ms > 0;
+    }
+    return has;
+}
+
 static void forget_findings(struct poller *poller) {
     struct inspector *inspector = (struct inspector *)poller;
     memset(inspector->config_versions, 0, sizeof inspector->config_versions);
     memset(inspector->set_is_due, 0, sizeof inspector->set_is_due);
+    inspector->is_first_round = has_any_lease(&poller_state(poller)->spec);
     inspector->turn_service = 0;
     inspector->turn_target_index = 0;
     memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
@@ -344,7 +362,8 @@ static bool has_unread_target(const struct inspector *inspector) {
 static uint64_t pause_between_rounds_ms(const struct poller *poller) {
     const struct state *state = poller_state(poller);
     const struct inspector *inspector = (const struct inspector *)poller;
-    uint64_t due_ms = inspector->round_ms == 0 ? 0 : inspector->round_ms + poller->options.every_ms;
+    uint64_t every_ms = poller->options.every_ms / (has_any_lease(&state->spec) ? 2 : 1);
+    uint64_t due_ms = inspector->round_ms == 0 ? 0 : inspector->round_ms + every_ms;
     uint64_t now_ms = poller_now_ms(poller);
     uint64_t pause_ms = due_ms > now_ms ? due_ms - now_ms : 0;
     if (any_service_moves(state)) {
@@ -359,16 +378,6 @@ static uint64_t pause_between_rounds_ms(const struct poller *poller) {
     return pause_ms;
 }
 
-/* Only a read of the fence stops this group from granting a lease beside a successor. So the
- * inspector reads the targets of a service with a lease even during moves. */
-static bool has_any_lease(const struct spec *spec) {
-    bool has = false;
-    for (uint32_t s = 0; s < spec->service_count; s++) {
-        has = has || spec->services[s].policy.lease_ms > 0;
-    }
-    return has;
-}
-
 static void read_next_target(struct poller *poller) {
     struct inspector *inspector = (struct inspector *)poller;
     const struct state *state = poller_state(poller);
@@ -378,6 +387,7 @@ static void read_next_target(struct poller *poller) {
         return;
     }
     poller_follow_spec(poller);
+    yields = yields || inspector->is_first_round;
     if (inspector->service == 0 && inspector->target_index == 0) {
         inspector->round_ms = poller_now_ms(poller);
     }
@@ -393,6 +403,7 @@ static void read_next_target(struct poller *poller) {
     }
     inspector->service = 0;
     inspector->target_index = 0;
+    inspector->is_first_round = false;
     memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
     poller_continue_in(&inspector->poller, pause_between_rounds_ms(poller));
 }
@@ -462,6 +473,22 @@ void inspector_add_fences(const struct inspector *inspector, struct policy_input
         input->fence_epochs[s] = current ? inspector->fence_epochs[s] : 0;
         input->newest_fences[s] = current ? inspector->newest_fences[s] : (struct newest_fence){0};
     }
+}
+
+uint64_t inspector_doubted_leases(const struct inspector *inspector) {
+    const struct poller *poller = &inspector->poller;
+    const struct state *state = poller_state(poller);
+    bool hangs = poller->is_busy && poller_now_ms(poller) - inspector->read_ms > HANGS_MS;
+    uint32_t next = inspector->is_out_of_turn ? inspector->turn_service : inspector->service;
+    uint64_t doubted = 0;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        bool is_coming = inspector->is_first_round && !hangs && s >= next;
+        if (is_coming ||
+            incarnation_supersedes(state, s, inspector->newest_fences[s].incarnation)) {
+            doubted |= UINT64_C(1) << s;
+        }
+    }
+    return doubted;
 }
 
 _Static_assert(REGION_MAX <= 16, "stray_to has a bit for each region");

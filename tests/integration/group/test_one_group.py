@@ -14,7 +14,8 @@ import pytest
 from conftest import serve
 from links import Network
 from noctua import ADDRESSES, wait_until
-from test_adopt_all import adopt_all, restore, start_anew, started, switch_over, type_in
+from test_adopt_all import adopt_all, restore, start_anew, started, switch_over, type_in, world_with
+from test_evacuate import names, spec
 from test_members import newcomer
 from test_recover import by_number, ends_as_old, number_of
 
@@ -96,6 +97,26 @@ def test_an_old_majority_gives_the_service_up_at_the_new_fence(tmp_path, world):
         for name in old["nodes"]:
             ends_as_old(group.nodes[name])
         networks[0].end()
+
+
+def test_an_old_group_that_returns_reads_each_fence_before_it_grants_the_lease(tmp_path):
+    last = f"/services/{names(16)[-1]}/regions/{EAST}/lease"
+    with world_with(tmp_path, 16 * [EAST]) as world, started(tmp_path, world, [EAST]) as group:
+        old = group.nodes["n1"]
+        group.apply_spec(spec(world, 16, dns=True).replace("policy: {", "policy: {lease: 3s, "))
+        adopt_all(group)
+        wait_until(lambda: old.get(last)[0] == 200, 30, "a lease")
+        group.ctl("backup", tmp_path / "backup")
+        old.terminate()
+        with restored_elsewhere(tmp_path, world, tmp_path / "backup") as other:
+            adopt_all(other)
+            wait_until(lambda: len(world.effects()) == 32, 60, "each service has its new fence")
+            old.start()
+            wait_until(old.is_ready, 30, "the old node runs")
+            seen = set()
+            wait_until(lambda: seen.add(old.get(last)[0]) or len(old.logged("state_event", kind="superseded")) == 16,
+                       60, "all are given up")
+            assert seen == {503}
 
 
 def test_a_mistaken_restore_is_taken_back(tmp_path, world):

@@ -18,8 +18,7 @@
 
 #define GROUP_MAX 3
 #define GRANT_MAX 1024
-/* `inspect.every` (node.c), a round over four targets, and the commit of what was read. */
-#define NOTICES_WITHIN_US (18 * SIM_SECOND)
+#define NOTICES_WITHIN_US (15 * SIM_SECOND) /* `inspect.every` (node.c) */
 #define REST_US (90 * SIM_SECOND)
 
 struct grant {

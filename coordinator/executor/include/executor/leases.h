@@ -20,6 +20,7 @@ struct leases {
     uint64_t term_start_ms;
     uint64_t led_ms; /* when this node last knew a working leader, itself included; 0: never */
     uint64_t first_grant_ms; /* no lease is granted before this time */
+    uint64_t doubted;        /* a bit for each service that gets no lease yet */
     struct {
         char service[NAME_SIZE]; /* "" if the slot is free */
         uint64_t until_ms;
@@ -30,8 +31,12 @@ struct leases {
  * earlier Raft terms.
  *
  * A group that had no leader for a while may have been replaced meanwhile. Its new leader grants
- * nothing for a moment, in which it reads the fences and asks the other nodes. */
+ * nothing for a moment, in which it asks the other nodes. It also doubts every service's lease. */
 void leases_lead(struct leases *leases, bool leads, uint64_t now_ms);
+
+/* Ends the doubt for all but `services`, whose fences the leader must still read. No doubt lasts
+ * longer than 30 s. Call this before leases_grant. */
+void leases_doubt_only(struct leases *leases, uint64_t services, uint64_t now_ms);
 
 /* Grants each requested lease that the committed state allows, and remembers when the lease ends.
  * `services` has a bit for each service whose lease is requested, by index in the spec. The caller
