@@ -141,10 +141,11 @@ static void enter_run(struct judged *judged, const struct state *state,
     }
 }
 
-/* A run that holds moves does so until it ends. */
+/* A run that holds moves does so until it ends. A new run may take its place in the same entry. */
 static bool ends_with_run(const struct state *state, const struct override *held) {
     const struct run *run = state_find_run(state, held->index);
-    return run != NULL && !run_is_open(run);
+    const struct event *ended = judged_find_event(state, EVENT_RUN_ENDED);
+    return run != NULL ? !run_is_open(run) : ended != NULL && ended->value == held->index;
 }
 
 /* What has run out, or was taken back by `end` (NULL: nothing was). */
