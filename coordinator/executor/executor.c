@@ -115,7 +115,7 @@ static void on_timer_closed(uv_handle_t *handle) {
 }
 
 static void finish_if_idle(struct executor *executor) {
-    if (executor->closing && executor->busy_count == 0 &&
+    if (executor->closing && executor->busy_count == 0 && executor->look_count == 0 &&
         !uv_is_closing((uv_handle_t *)&executor->timer)) {
         uv_close((uv_handle_t *)&executor->timer, on_timer_closed);
     }

@@ -27,7 +27,8 @@ void leases_lead(struct leases *leases, bool leads, uint64_t now_ms) {
 }
 
 void leases_doubt_only(struct leases *leases, uint64_t services, uint64_t now_ms) {
-    leases->doubted &= now_ms - leases->term_start_ms < DOUBT_MOST_MS ? services : 0;
+    bool goes_on = leases->doubted != 0 && now_ms - leases->term_start_ms < DOUBT_MOST_MS;
+    leases->doubted = goes_on ? services : 0;
 }
 
 /* Returns the index of the service's element in leases->given. If the service has none, returns the

@@ -7,10 +7,10 @@
 #include "driver/target_of.h"
 
 #define OVERDUE_MS 2000 /* a reply normally comes sooner */
-/* The pauses between two reads for one step, and for any steps. With the driver's timeout, they
- * also limit how many reads are under way. */
+/* The pauses between two reads for one step, and for any steps. */
 #define STEP_GAP_MS 1000
 #define GAP_MS 500
+#define READS_AT_ONCE 32 /* leaves most places in the driver's queue to the moves */
 
 /* Returns true if the task's step changes the records of a zone, and writes `fence` with them. */
 static bool moves_users_with(const struct task *task, uint32_t service, const char *fence) {
@@ -48,14 +48,15 @@ static void on_read(void *context, const struct error *error,
     if (error == NULL) {
         task_note_fence(task, reading);
     }
-    task->executor->busy_count--;
+    task->executor->look_count--;
     task->executor->on_task_ended(task->executor);
 }
 
 static bool is_in_doubt(const struct task *task, uint32_t service, uint64_t now_ms) {
     const struct state *state = executor_state(task->executor);
     const struct step *step = task_step(task, service);
-    bool is_unanswered = step->phase == STEP_ATTEMPTED || step->phase == STEP_CLOSING;
+    bool is_unanswered = (step->phase == STEP_ATTEMPTED || step->phase == STEP_CLOSING) &&
+                         step->attempts > task->void_attempts;
     bool is_overdue =
         task->trouble[0] != '\0' || (task->busy && now_ms - task->begun_ms >= OVERDUE_MS);
     return step->kind == STEP_DNS && is_unanswered && is_overdue && !task->has_read_change &&
@@ -65,9 +66,12 @@ static bool is_in_doubt(const struct task *task, uint32_t service, uint64_t now_
 
 void executor_look_out(struct executor *executor) {
     uint64_t now_ms = executor_now(executor);
+    if (now_ms - executor->looked_ms < GAP_MS || executor->look_count >= READS_AT_ONCE) {
+        return;
+    }
     struct task *next = NULL;
     uint32_t service = 0;
-    for (uint32_t i = 0; i < executor->task_count && now_ms - executor->looked_ms >= GAP_MS; i++) {
+    for (uint32_t i = 0; i < executor->task_count; i++) {
         uint32_t s;
         struct task *task = &executor->tasks[i];
         if (now_ms - task->looked_ms >= STEP_GAP_MS && task_locate(task, &s) &&
@@ -80,7 +84,7 @@ void executor_look_out(struct executor *executor) {
     if (next != NULL && target_of_step(executor_state(executor), service, next->step, &target)) {
         target.zone.is_background = true;
         executor->looked_ms = next->looked_ms = now_ms;
-        executor->busy_count++;
+        executor->look_count++;
         driver_read(task_driver(next, service), &target, "", on_read, next);
     }
 }

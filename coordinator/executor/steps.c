@@ -157,6 +157,8 @@ static void on_sent(void *context, const struct driver_sent *sent) {
          * so that the step doesn't wait for the config to appear in the replica set. A person must
          * then check the state of the set. */
         task->force_failed = step_is(step->kind, CLASS_ONCE) && sent->reply != DRIVER_REPLY_UNKNOWN;
+        task->void_attempts +=
+            task->sending == ACTION_ATTEMPT && sent->reply != DRIVER_REPLY_UNKNOWN;
         task_end_in_trouble(task, sent->message);
         return;
     }

@@ -140,8 +140,9 @@ struct task {
     char fence_form[DRIVER_FENCE_FORM_MAX];
 
     bool fence_present;
-    bool has_read_change; /* some read has shown the step's change of the records */
-    uint64_t looked_ms;   /* when executor_look_out last began a read for the step */
+    bool has_read_change;   /* some read has shown the step's change of the records */
+    uint32_t void_attempts; /* how many of the step's attempts are known to have changed nothing */
+    uint64_t looked_ms;     /* when executor_look_out last began a read for the step */
     /* How many times in a row the target has refused the step's change because of what the change
      * contains. The steps `scale` and `lower` count more broadly: any request that wasn't accepted
      * raises this number. */
@@ -191,8 +192,9 @@ struct executor {
     uv_timer_t timer;
     bool leads, closing;
     uint64_t term;
-    uint32_t busy_count; /* the rounds under way, and the reads of executor_look_out */
-    uint64_t looked_ms;  /* when executor_look_out last began a read */
+    uint32_t busy_count;
+    uint32_t look_count; /* the reads of executor_look_out that are under way */
+    uint64_t looked_ms;  /* when the last of them began */
     uint32_t task_count; /* how many elements of `tasks` were ever used */
     struct task tasks[TASK_MAX];
     struct seen_wait waits[SERVICE_MAX]; /* indexed like the spec's services */

@@ -36,7 +36,8 @@ struct inspector {
      * found a successor, who is probably adopting further services. */
     uint64_t round_ms;
     uint64_t read_ms; /* when the last read began */
-    /* The first round after an election or a new spec reads only the services with a lease. */
+    /* The first round after an election or a new spec reads only the services with a lease, and
+     * only their zones if they have any. It becomes a usual round when a read hangs. */
     bool is_first_round;
     /* The target that is being read: the index of its service, and its index within that service. A
      * service's targets are numbered from 0: its zones, then its replica set if Noctua writes the
@@ -163,9 +164,14 @@ static void note_fence(struct inspector *inspector, const char *service,
 
 static void read_due_set(struct inspector *inspector);
 
+static bool has_hung(const struct inspector *inspector) {
+    return poller_now_ms(&inspector->poller) - inspector->read_ms > HANGS_MS;
+}
+
 static void advance_to_next_target(struct inspector *inspector) {
+    inspector->is_first_round = inspector->is_first_round && !has_hung(inspector);
     if (!inspector->is_out_of_turn) {
-        inspector->target_index++;
+        inspector->target_index += !inspector->poller.is_stale; /* else the round begins anew */
         poller_continue_in(&inspector->poller, inspector->is_first_round ? FIRST_GAP_MS : GAP_MS);
         read_due_set(inspector);
         return;
@@ -293,7 +299,7 @@ static void read_target(struct inspector *inspector, const struct state *state) 
  * Route 53's rate limit. */
 static void read_due_set(struct inspector *inspector) {
     const struct state *state = poller_state(&inspector->poller);
-    if (!inspector->poller.leads || inspector->poller.is_busy ||
+    if (!inspector->poller.leads || inspector->poller.is_busy || inspector->is_first_round ||
         !poller_has_current_spec(&inspector->poller)) {
         return;
     }
@@ -326,6 +332,7 @@ static void forget_findings(struct poller *poller) {
     memset(inspector->config_versions, 0, sizeof inspector->config_versions);
     memset(inspector->set_is_due, 0, sizeof inspector->set_is_due);
     inspector->is_first_round = has_any_lease(&poller_state(poller)->spec);
+    inspector->read_ms = poller_now_ms(poller);
     inspector->turn_service = 0;
     inspector->turn_target_index = 0;
     memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
@@ -395,7 +402,9 @@ static void read_next_target(struct poller *poller) {
         const struct spec_service *spec = &state->spec.services[inspector->service];
         bool is_due = spec->policy.lease_ms > 0 ||
                       (!yields && is_to_be_read(&state->services[inspector->service]));
-        if (is_due && inspector->target_index < target_count(spec)) {
+        bool reads_zones_only = inspector->is_first_round && spec->zone_count > 0;
+        uint32_t count = reads_zones_only ? spec->zone_count : target_count(spec);
+        if (is_due && inspector->target_index < count) {
             read_target(inspector, state);
             return;
         }
@@ -478,8 +487,8 @@ void inspector_add_fences(const struct inspector *inspector, struct policy_input
 uint64_t inspector_doubted_leases(const struct inspector *inspector) {
     const struct poller *poller = &inspector->poller;
     const struct state *state = poller_state(poller);
-    bool hangs = poller->is_busy && poller_now_ms(poller) - inspector->read_ms > HANGS_MS;
-    uint32_t next = inspector->is_out_of_turn ? inspector->turn_service : inspector->service;
+    bool hangs = poller->is_busy && has_hung(inspector);
+    uint32_t next = poller_has_current_spec(poller) ? inspector->service : 0;
     uint64_t doubted = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         bool is_coming = inspector->is_first_round && !hangs && s >= next;

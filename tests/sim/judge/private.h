@@ -273,7 +273,7 @@ struct judged {
     uint64_t slots_begun, slots_missed;
     /* What a majority of the members' clocks has shown, and that of the previous members. */
     struct {
-        uint64_t nodes_index, now_ms, before_ms;
+        uint64_t nodes_index, now_ms, before_ms, changed_us;
     } clocks;
     struct eids run_steps;                  /* that have started, by the log */
     uint64_t served_us[WORLD_SERVICE_MAX];  /* users of that service, last */

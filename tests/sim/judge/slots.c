@@ -127,6 +127,9 @@ void judge_slots(struct sim *sim, const struct state *state, const struct comman
     if (state->nodes_index != judged->clocks.nodes_index) {
         judged->clocks.nodes_index = state->nodes_index;
         judged->clocks.before_ms = judged->clocks.now_ms;
+        judged->clocks.changed_us = sim->now_us;
+    } else if (sim->now_us - judged->clocks.changed_us > 30 * SIM_SECOND) {
+        judged->clocks.before_ms = 0;
     }
     judged->clocks.now_ms = judged_majority_clock_ms(sim, state);
     bool begun = state_find_run(state, state->applied_index) != NULL;

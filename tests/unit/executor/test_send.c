@@ -50,6 +50,17 @@ TEST(test_the_zone_is_read_each_second_while_a_reply_is_overdue, PLAYED) {
     assert_int_equal(scene->request_count, 2); /* the executor's close waits for both */
 }
 
+TEST(test_a_change_that_was_refused_causes_no_further_reads, PLAYED) {
+    struct scene *scene = *state;
+    scene->holds_background = true;
+    scene_reply(scene, bring_to_sent(scene), DRIVER_REPLY_REFUSED, "Rate exceeded");
+    for (int i = 0; i < 10; i++) {
+        scene_pass_ms(scene, 1000);
+        scene_turn(scene);
+    }
+    assert_int_equal(scene->request_count, 1);
+}
+
 TEST(test_at_the_deadline_it_is_sent, PLAYED) {
     struct scene *scene = *state;
     struct played_proposal *attempt = applied_attempt(scene);

@@ -233,7 +233,6 @@ TEST(test_a_fence_that_is_gone, PLAYED) {
     end(&looking);
 }
 
-/* The group's disks were put back from older copies: its targets know more than it. */
 TEST(test_a_lease_doubles_the_rounds, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;
@@ -270,6 +269,37 @@ TEST(test_a_new_leader_reads_the_fences_of_leases_first) {
     scene_close(&scene);
 }
 
+TEST(test_a_read_of_an_earlier_term_replaces_none, PLAYED) {
+    struct scene *scene = *state;
+    struct looking looking;
+    scene->group.state->spec.services[0].policy.lease_ms = 10000;
+    begin(&looking, scene);
+    scene_pass_ms(scene, 6000);
+    poller_lead(POLLER(looking.inspector), true, scene->group.term + 1);
+    assert_int_equal(inspector_doubted_leases(looking.inspector), 1);
+    (void)pause_after_round_ms(&looking);
+    assert_int_equal(inspector_doubted_leases(looking.inspector), 1);
+    scene_answer(scene, scene_read(scene));
+    end(&looking);
+}
+
+/* Its members may hang in a dead region. */
+TEST(test_no_lease_waits_for_a_set_beside_a_zone, PLAYED) {
+    struct scene *scene = *state;
+    struct looking looking;
+    scene->group.state->spec.services[0].policy.lease_ms = 10000;
+    scene->group.state->spec.services[0].mongo =
+        (struct spec_mongo){.used = true, .steer = MONGO_STEER_CONFIG};
+    begin(&looking, scene);
+    scene_answer(scene, scene_read(scene));
+    inspector_see_config(looking.inspector, 0, 7);
+    poller_run(POLLER(looking.inspector));
+    assert_int_equal(scene->request_count, 0);
+    assert_int_equal(inspector_doubted_leases(looking.inspector), 0);
+    end(&looking);
+}
+
+/* The group's disks were put back from older copies: its targets know more than it. */
 TEST(test_a_fence_that_is_newer_than_the_group, PLAYED) {
     struct scene *scene = *state;
     struct looking looking;

@@ -34,8 +34,8 @@ struct leases {
  * nothing for a moment, in which it asks the other nodes. It also doubts every service's lease. */
 void leases_lead(struct leases *leases, bool leads, uint64_t now_ms);
 
-/* Ends the doubt for all but `services`, whose fences the leader must still read. No doubt lasts
- * longer than 30 s. Call this before leases_grant. */
+/* Limits the doubt to `services`, whose fences the leader must still read. The doubt ends for good
+ * when no service is left, or after 30 s. Call this before leases_grant. */
 void leases_doubt_only(struct leases *leases, uint64_t services, uint64_t now_ms);
 
 /* Grants each requested lease that the committed state allows, and remembers when the lease ends.
