@@ -236,11 +236,12 @@ bool set_can_write_in(const struct sim_set *set, uint32_t region, uint64_t max_l
             best = member->region == region && is_better ? member : best;
         }
     }
-    /* Without chaining, a member can catch up only from a primary. */
+    /* Without chaining, a member can catch up only from a primary, which must be alive. */
+    uint32_t primary_region = set_primary_region(set);
+    bool has_source = primary_region != SET_NONE && judge_is_up(set->sim, primary_region);
     for (uint32_t i = 0; best != NULL && i < set->member_count; i++) {
-        electors +=
-            judge_is_up(set->sim, set->members[i].region) &&
-            (set_primary_region(set) != SET_NONE || set->members[i].applied <= best->applied);
+        electors += judge_is_up(set->sim, set->members[i].region) &&
+                    (has_source || set->members[i].applied <= best->applied);
     }
     return 2 * count > set->member_count && 2 * electors > set->member_count;
 }
