@@ -389,6 +389,8 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &is->regions[r];
     bool is_new_try = !is_destination(j, r);
     bool is_undo = is_destination(j, is->users);
+    /* Here `confirm` counts towards CHANCE_MS, because a needless undo costs users much time. */
+    bool may_be_alive = is->now_ms + is->confirm_ms < j->ruling->certain_ms && !is->cannot_return;
     bool is_accepted = !is_new_try && (j->ruling->waived & REASON_BIT(why_unsteady(j, r))) != 0;
     bool is_ready = (is_steady(j, r) || is_accepted) && has_copies(j, r);
     bool is_up = is_steady(j, r) || is_starting(j, r) || is_last_resort(j, r);
@@ -404,11 +406,11 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
         /* The remaining rows apply while the users' present region can still serve them: don't
          * disturb the users for the sake of a region that can't serve them better. REASON_FAILED
          * also applies during an undo, so that the undo isn't replaced by a move to a region where
-         * a step has failed. */
+         * a step has failed. It applies too while the users' region may only look dead. */
         {REASON_NO_DNS, !j->is_lost && !region->can_get_users && is->has_parts},
         {REASON_FEW_COPIES, !j->is_lost && lacks_copies(j, r)},
         {REASON_ERRORS, !j->is_lost && has_too_many_errors(j, r)},
-        {REASON_FAILED, (!j->is_lost || is_undo) && has_failed(j, r)},
+        {REASON_FAILED, (!j->is_lost || is_undo || may_be_alive) && has_failed(j, r)},
         {REASON_NOT_READY, !j->is_lost && is->is_deprived && !is_ready},
         {REASON_SET_BEHIND, !j->is_lost && is->is_set_behind && !j->move->has_promoted},
         {REASON_UNSIGNED, !j->is_lost && is->cannot_sign},

@@ -125,8 +125,13 @@ RULE_MUTANTS = {
     ),
     "leaves-after-failure": clause(
         "a region that answers is left although the cut-over has failed",
-        "(!j->is_lost || is_undo) && has_failed(j, r)}",
-        "is_undo && has_failed(j, r)}",
+        "(!j->is_lost || is_undo || may_be_alive) &&",
+        "(is_undo || may_be_alive) &&",
+    ),
+    "leaves-by-chance-after-failure": clause(
+        "a region that may only look dead is left although the cut-over has failed",
+        "j->ruling->certain_ms && !is->cannot_return;",
+        "j->ruling->certain_ms && false;",
     ),
     "dying-cold-standby-tried-for-ever": clause(
         "a cold standby that answers for a moment stays the last resort after two fruitless cut-overs",

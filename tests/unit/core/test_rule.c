@@ -264,6 +264,17 @@ TEST(test_a_region_that_may_only_look_dead_is_not_left_for_too_few_copies) {
     EXPECT(WEST, ALL, NONE);
 }
 
+TEST(test_a_region_that_may_only_look_dead_is_not_left_after_a_failed_step) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    promote();
+    is.had_errors = is.move.has_failed = true;
+    EXPECT(WEST, ALL, NONE); /* it was down for the default `confirm`, which is no chance */
+    is.confirm_ms = 4000;
+    EXPECT_TURN(EAST, FAILED, 0);
+    pass(26000);
+    EXPECT(WEST, ALL, NONE);
+}
+
 TEST(test_a_region_that_had_errors_is_certainly_dead_after_30_s) {
     begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
     is.had_errors = true;
