@@ -97,6 +97,16 @@ uint32_t course_users_region(const struct service *service) {
     return old_records_wait ? execution->from : move_users_region(service);
 }
 
+static bool has_unconfirmed_change(const struct execution *execution) {
+    bool has = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        has = has || (step->kind == STEP_DNS && !step_is_latch(step) &&
+                      (step->phase == STEP_ATTEMPTED || step->phase == STEP_CLOSING));
+    }
+    return has;
+}
+
 void course_say_users(const struct state *state, uint32_t service, char text[CONCERN_TEXT_SIZE]) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -114,6 +124,10 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
         concern_say(text, "; %s has the lease", document_region_name(state, holder));
     } else if (has_lease_policy(state, service)) {
         concern_say(text, "; no region has the lease");
+    }
+    if (is_open_move(execution) && execution->to != users && has_unconfirmed_change(execution)) {
+        concern_say(text, "; the records may point to %s already",
+                    document_region_name(state, execution->to));
     }
     /* If the open move's destination is the region where the users already are, as in an undo, warn
      * that writes may not work there yet. */
