@@ -76,8 +76,7 @@ static const struct value_row config_rows[] = {
     {"inspect.every", VALUE_DURATION, AT(inspect.every_ms), .low = 100, .high = 3600000,
      .standard = "60s",
      .doc = "how often the leader reads the records and fences of services that aren't moving, to "
-            "find foreign changes (twice as often with any lease), and how often each node tests "
-            "what it can reach"},
+            "find foreign changes, and how often each node tests what it can reach"},
     {"inspect.name_server", VALUE_TEXT, AT(inspect.name_server), .standard = "zone",
      .doc =
          "which DNS servers the leader asks where the records point: `zone` for each zone's own "

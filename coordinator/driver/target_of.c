@@ -209,3 +209,27 @@ uint32_t health_status_slowdown(const struct spec *spec) {
     }
     return checks > BURST ? 2 : 1;
 }
+
+uint32_t fenced_target_count(const struct spec_service *spec) {
+    return spec->zone_count + spec_writes_config(&spec->mongo) + spec_has_latch(spec);
+}
+
+enum target_kind fenced_target_kind(const struct spec_service *spec, uint32_t index) {
+    if (index < spec->zone_count) {
+        return spec_zone_kind(&spec->zones[index]);
+    }
+    return index == spec->zone_count && spec_writes_config(&spec->mongo) ? KIND_MONGO : KIND_LATCH;
+}
+
+enum target_kind fenced_target_at(const struct state *state, uint32_t service, uint32_t index,
+                                  struct driver_target *ret) {
+    enum target_kind kind = fenced_target_kind(&state->spec.services[service], index);
+    if (kind == KIND_MONGO) {
+        target_of_set(state, service, state->services[service].active, ret);
+    } else if (kind == KIND_LATCH) {
+        target_of_latch(state, service, state->services[service].active, ret);
+    } else {
+        target_of_zone(state, service, index, ret);
+    }
+    return kind;
+}

@@ -9,7 +9,6 @@
 
 #define AWAY_MS 5000 /* longer than an ordinary election */
 #define LOOK_AROUND_MS 2000
-#define DOUBT_MOST_MS 30000
 
 uint64_t leases_outlasting_ms(uint64_t length_ms) {
     return length_ms + length_ms / 100 + 1;
@@ -17,18 +16,18 @@ uint64_t leases_outlasting_ms(uint64_t length_ms) {
 
 _Static_assert(SERVICE_MAX <= 64, "a bit for every service");
 
-void leases_lead(struct leases *leases, bool leads, uint64_t now_ms) {
+bool leases_see_leader(struct leases *leases, uint64_t now_ms) {
     bool was_away = leases->led_ms == 0 || now_ms - leases->led_ms > AWAY_MS;
+    leases->led_ms = now_ms;
+    leases->first_grant_ms = was_away ? now_ms + LOOK_AROUND_MS : leases->first_grant_ms;
+    return was_away;
+}
+
+void leases_lead(struct leases *leases, bool leads, uint64_t now_ms) {
     *leases = (struct leases){.leads = leads,
                               .term_start_ms = now_ms,
                               .led_ms = leases->led_ms,
-                              .first_grant_ms = was_away ? now_ms + LOOK_AROUND_MS : 0,
-                              .doubted = was_away ? UINT64_MAX : 0};
-}
-
-void leases_doubt_only(struct leases *leases, uint64_t services, uint64_t now_ms) {
-    bool goes_on = leases->doubted != 0 && now_ms - leases->term_start_ms < DOUBT_MOST_MS;
-    leases->doubted = goes_on ? services : 0;
+                              .first_grant_ms = leases->first_grant_ms};
 }
 
 /* Returns the index of the service's element in leases->given. If the service has none, returns the
@@ -56,7 +55,7 @@ void leases_grant(struct leases *leases, const struct state *state, uint64_t ser
     bool may_grant = leases->leads && now_ms >= leases->first_grant_ms;
     for (uint32_t s = 0; may_grant && s < state->spec.service_count; s++) {
         uint32_t region = lease_region(state, s);
-        if (region == NONE_INDEX || ((services & ~leases->doubted) >> s & 1) == 0) {
+        if (region == NONE_INDEX || (services >> s & 1) == 0) {
             continue;
         }
         const struct service *service = &state->services[s];

@@ -106,12 +106,18 @@ static void report_own_troubles(const struct noctuad *node, struct report *repor
                                    : 0;
 }
 
+void node_see_leader(struct noctuad *node) {
+    if (leases_see_leader(&node->leases, clock_boottime_ms(node->clock))) {
+        fence_watch_note_return(node->fence_watch);
+    }
+}
+
 void node_send_report(struct noctuad *node) {
     struct report *report = &node->report;
     struct replica_status status;
     replica_read_status(node->replica, &status);
     if (status.caught_up && (node->leases.leads || status.leader_id != status.id)) {
-        node->leases.led_ms = clock_boottime_ms(node->clock);
+        node_see_leader(node);
     }
     begin_report(node, &status, report);
     report_own_troubles(node, report);
@@ -160,9 +166,9 @@ static void on_lease_barrier(void *context, enum error_code error) {
         return;
     }
     struct lease_answer answer = {.boot = request.boot, .number = request.number};
-    uint64_t now_ms = clock_boottime_ms(node->clock);
-    leases_doubt_only(&node->leases, inspector_doubted_leases(node->inspector), now_ms);
-    leases_grant(&node->leases, node->state, request.services, now_ms, &answer);
+    node_see_leader(node);
+    uint64_t services = request.services & ~fence_watch_doubts(node->fence_watch);
+    leases_grant(&node->leases, node->state, services, clock_boottime_ms(node->clock), &answer);
     if (request.from == node->id) {
         node_on_lease(node, &answer);
     } else {

@@ -32,6 +32,9 @@ void node_begin_pollers(struct noctuad *node) {
     } table[] = {
         /* Reads the fences of zones, replica sets and latches, and the zones' DNS records. */
         {POLLER(node->inspector), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
+        /* Looks for a successor's fence at the targets of each service with a lease. */
+        {POLLER(node->fence_watch),
+         {.where = POLL_ON_LEADER, .pace = POLL_TICKING, .tick_ms = FENCE_WATCH_TICK_MS}},
         /* Judges the other record sets in the inspector's readings, and looks up the records'
          * targets. */
         {POLLER(node->name_watch), {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT}},
@@ -130,6 +133,9 @@ void node_lead(struct noctuad *node, bool leads, uint64_t term) {
     executor_lead(node->executor, leads, term);
     for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
         poller_lead(node->pollers[i], leads, term);
+    }
+    if (leads) {
+        node_see_leader(node);
     }
     runs_lead(node->runs, leads, term);
 }

@@ -33,6 +33,7 @@ static uint64_t tick_proposed_ms(void *context) {
 static void add_inspections(void *context, struct policy_input *input) {
     const struct noctuad *node = context;
     inspector_add_fences(node->inspector, input);
+    fence_watch_add_fences(node->fence_watch, input);
     /* A newer group's word counts like its fence at every service. Its epochs began at its clock.
      */
     uint64_t told = replica_told_incarnation(node->replica);
@@ -391,6 +392,7 @@ static enum error_code start_pollers(struct noctuad *node, struct error *error) 
     node->reach_watch = reach_watch_create(&options, node->drivers);
     reach_watch_drivers(node->reach_watch, watched);
     node->inspector = inspector_create(&options, watched);
+    node->fence_watch = fence_watch_create(&options, node->drivers);
     node->name_watch = name_watch_create(&options, node->drivers);
     inspector_share_readings(node->inspector, node->name_watch);
     node->finder = finder_create(&options, node->drivers);

@@ -16,8 +16,6 @@
 /* The pause between two reads. Route 53 allows an account ten requests a second, and moves need
  * them more than the inspector does. */
 #define GAP_MS 500
-#define FIRST_GAP_MS 100 /* the pause in the first round, for which leases may be waiting */
-#define HANGS_MS 2000    /* no lease waits for a read that takes longer */
 /* The inspector pauses during moves, but only this long, so that a stuck move doesn't hide the
  * problems of other services. */
 #define YIELD_MS 60000
@@ -35,13 +33,8 @@ struct inspector {
     /* When the round began. It is 0 if the next round must follow at once, because this one has
      * found a successor, who is probably adopting further services. */
     uint64_t round_ms;
-    uint64_t read_ms; /* when the last read began */
-    /* The first round after an election or a new spec reads only the services with a lease, and
-     * only their zones if they have any. It becomes a usual round when a read hangs. */
-    bool is_first_round;
-    /* The target that is being read: the index of its service, and its index within that service. A
-     * service's targets are numbered from 0: its zones, then its replica set if Noctua writes the
-     * set's config, then its latch. */
+    /* The target that is being read: the index of its service, and its index among that service's
+     * fenced targets (driver/target_of.h). */
     uint32_t service, target_index;
     struct inspection pending; /* the finding for the read under way */
     struct driver_target target;
@@ -88,18 +81,8 @@ static bool is_to_be_read(const struct service *service) {
     return is_at_rest(service) || (!service->adopted && !execution_is_moving(&service->execution));
 }
 
-static uint32_t target_count(const struct spec_service *spec) {
-    return spec->zone_count + spec_writes_config(&spec->mongo) + spec_has_latch(spec);
-}
-
-static enum target_kind target_kind_at(const struct spec_service *spec, uint32_t target_index) {
-    return target_index < spec->zone_count ? spec_zone_kind(&spec->zones[target_index])
-           : target_index == spec->zone_count && spec_writes_config(&spec->mongo) ? KIND_MONGO
-                                                                                  : KIND_LATCH;
-}
-
 static const char *target_name_at(const struct spec_service *spec, uint32_t target_index) {
-    enum target_kind kind = target_kind_at(spec, target_index);
+    enum target_kind kind = fenced_target_kind(spec, target_index);
     return target_index < spec->zone_count ? spec->zones[target_index].id
            : kind == KIND_MONGO            ? INSPECTION_SET
                                            : LATCH_NAME;
@@ -164,15 +147,10 @@ static void note_fence(struct inspector *inspector, const char *service,
 
 static void read_due_set(struct inspector *inspector);
 
-static bool has_hung(const struct inspector *inspector) {
-    return poller_now_ms(&inspector->poller) - inspector->read_ms > HANGS_MS;
-}
-
 static void advance_to_next_target(struct inspector *inspector) {
-    inspector->is_first_round = inspector->is_first_round && !has_hung(inspector);
     if (!inspector->is_out_of_turn) {
         inspector->target_index += !inspector->poller.is_stale; /* else the round begins anew */
-        poller_continue_in(&inspector->poller, inspector->is_first_round ? FIRST_GAP_MS : GAP_MS);
+        poller_continue_in(&inspector->poller, GAP_MS);
         read_due_set(inspector);
         return;
     }
@@ -196,7 +174,7 @@ static void on_target_read(void *context, const struct error *error,
     uint32_t s = state_find_service(state, finding->service);
     bool is_of_target =
         poller_answer_counts(&inspector->poller) && s != NONE_INDEX && s == inspector->service &&
-        inspector->target_index < target_count(&state->spec.services[s]) &&
+        inspector->target_index < fenced_target_count(&state->spec.services[s]) &&
         text_equal(target_name_at(&state->spec.services[s], inspector->target_index),
                    finding->zone);
     bool counts = is_of_target && is_to_be_read(&state->services[s]) &&
@@ -262,8 +240,9 @@ static bool bucket_is_silent(const struct inspector *inspector, const struct spe
 static void read_target(struct inspector *inspector, const struct state *state) {
     const struct service *service = &state->services[inspector->service];
     const struct spec_service *spec = &state->spec.services[inspector->service];
-    enum target_kind kind = target_kind_at(spec, inspector->target_index);
-    assert(inspector->target_index < target_count(spec));
+    enum target_kind kind =
+        fenced_target_at(state, inspector->service, inspector->target_index, &inspector->target);
+    assert(inspector->target_index < fenced_target_count(spec));
     struct inspection *pending = &inspector->pending;
     memset(pending, 0, sizeof *pending);
     memcpy(pending->service, service->name, sizeof pending->service);
@@ -273,11 +252,7 @@ static void read_target(struct inspector *inspector, const struct state *state) 
     pending->is_early = inspection_is_early(service);
     if (kind == KIND_MONGO) {
         inspector->set_is_due[inspector->service] = false;
-        target_of_set(state, inspector->service, service->active, &inspector->target);
-    } else if (kind == KIND_LATCH) {
-        target_of_latch(state, inspector->service, service->active, &inspector->target);
-    } else {
-        target_of_zone(state, inspector->service, inspector->target_index, &inspector->target);
+    } else if (kind != KIND_LATCH) {
         inspector->target.zone.is_background = any_service_moves(state);
         if (inspector->names != NULL) {
             name_watch_ask_for_listing(inspector->names, inspector->service,
@@ -285,7 +260,6 @@ static void read_target(struct inspector *inspector, const struct state *state) 
         }
     }
     poller_begin_request(&inspector->poller);
-    inspector->read_ms = poller_now_ms(&inspector->poller);
     struct error silence;
     if (kind == KIND_LATCH && bucket_is_silent(inspector, &state->spec, &silence)) {
         on_target_read(inspector, &silence, NULL);
@@ -299,7 +273,7 @@ static void read_target(struct inspector *inspector, const struct state *state) 
  * Route 53's rate limit. */
 static void read_due_set(struct inspector *inspector) {
     const struct state *state = poller_state(&inspector->poller);
-    if (!inspector->poller.leads || inspector->poller.is_busy || inspector->is_first_round ||
+    if (!inspector->poller.leads || inspector->poller.is_busy ||
         !poller_has_current_spec(&inspector->poller)) {
         return;
     }
@@ -316,23 +290,10 @@ static void read_due_set(struct inspector *inspector) {
     }
 }
 
-/* Only a read of the fence stops this group from granting a lease beside a successor. So the
- * inspector reads the targets of a service with a lease even during moves, and twice in each
- * `inspect.every`, which leaves time for an election. */
-static bool has_any_lease(const struct spec *spec) {
-    bool has = false;
-    for (uint32_t s = 0; s < spec->service_count; s++) {
-        has = has || spec->services[s].policy.lease_ms > 0;
-    }
-    return has;
-}
-
 static void forget_findings(struct poller *poller) {
     struct inspector *inspector = (struct inspector *)poller;
     memset(inspector->config_versions, 0, sizeof inspector->config_versions);
     memset(inspector->set_is_due, 0, sizeof inspector->set_is_due);
-    inspector->is_first_round = has_any_lease(&poller_state(poller)->spec);
-    inspector->read_ms = poller_now_ms(poller);
     inspector->turn_service = 0;
     inspector->turn_target_index = 0;
     memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
@@ -357,7 +318,7 @@ static bool is_unread(const struct inspector *inspector, uint32_t s, uint32_t ta
 static bool has_unread_target(const struct inspector *inspector) {
     const struct spec *spec = &poller_state(&inspector->poller)->spec;
     for (uint32_t s = 0; s < spec->service_count; s++) {
-        for (uint32_t t = 0; t < target_count(&spec->services[s]); t++) {
+        for (uint32_t t = 0; t < fenced_target_count(&spec->services[s]); t++) {
             if (is_unread(inspector, s, t)) {
                 return true;
             }
@@ -369,8 +330,7 @@ static bool has_unread_target(const struct inspector *inspector) {
 static uint64_t pause_between_rounds_ms(const struct poller *poller) {
     const struct state *state = poller_state(poller);
     const struct inspector *inspector = (const struct inspector *)poller;
-    uint64_t every_ms = poller->options.every_ms / (has_any_lease(&state->spec) ? 2 : 1);
-    uint64_t due_ms = inspector->round_ms == 0 ? 0 : inspector->round_ms + every_ms;
+    uint64_t due_ms = inspector->round_ms == 0 ? 0 : inspector->round_ms + poller->options.every_ms;
     uint64_t now_ms = poller_now_ms(poller);
     uint64_t pause_ms = due_ms > now_ms ? due_ms - now_ms : 0;
     if (any_service_moves(state)) {
@@ -388,23 +348,18 @@ static uint64_t pause_between_rounds_ms(const struct poller *poller) {
 static void read_next_target(struct poller *poller) {
     struct inspector *inspector = (struct inspector *)poller;
     const struct state *state = poller_state(poller);
-    bool yields = yields_to_moves(inspector, state);
-    if (yields && !has_any_lease(&state->spec)) {
+    if (yields_to_moves(inspector, state)) {
         poller_continue_in(&inspector->poller, GAP_MS);
         return;
     }
     poller_follow_spec(poller);
-    yields = yields || inspector->is_first_round;
     if (inspector->service == 0 && inspector->target_index == 0) {
         inspector->round_ms = poller_now_ms(poller);
     }
     for (; inspector->service < state->spec.service_count; inspector->service++) {
         const struct spec_service *spec = &state->spec.services[inspector->service];
-        bool is_due = spec->policy.lease_ms > 0 ||
-                      (!yields && is_to_be_read(&state->services[inspector->service]));
-        bool reads_zones_only = inspector->is_first_round && spec->zone_count > 0;
-        uint32_t count = reads_zones_only ? spec->zone_count : target_count(spec);
-        if (is_due && inspector->target_index < count) {
+        if (is_to_be_read(&state->services[inspector->service]) &&
+            inspector->target_index < fenced_target_count(spec)) {
             read_target(inspector, state);
             return;
         }
@@ -412,7 +367,6 @@ static void read_next_target(struct poller *poller) {
     }
     inspector->service = 0;
     inspector->target_index = 0;
-    inspector->is_first_round = false;
     memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
     poller_continue_in(&inspector->poller, pause_between_rounds_ms(poller));
 }
@@ -482,22 +436,6 @@ void inspector_add_fences(const struct inspector *inspector, struct policy_input
         input->fence_epochs[s] = current ? inspector->fence_epochs[s] : 0;
         input->newest_fences[s] = current ? inspector->newest_fences[s] : (struct newest_fence){0};
     }
-}
-
-uint64_t inspector_doubted_leases(const struct inspector *inspector) {
-    const struct poller *poller = &inspector->poller;
-    const struct state *state = poller_state(poller);
-    bool hangs = poller->is_busy && has_hung(inspector);
-    uint32_t next = poller_has_current_spec(poller) ? inspector->service : 0;
-    uint64_t doubted = 0;
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        bool is_coming = inspector->is_first_round && !hangs && s >= next;
-        if (is_coming ||
-            incarnation_supersedes(state, s, inspector->newest_fences[s].incarnation)) {
-            doubted |= UINT64_C(1) << s;
-        }
-    }
-    return doubted;
 }
 
 _Static_assert(REGION_MAX <= 16, "stray_to has a bit for each region");

@@ -18,6 +18,7 @@ watch_dep = declare_dependency(
     'backup_watch.c',
     'capacity_watch.c',
     'dns_watch.c',
+    'fence_watch.c',
     'finder.c',
     'inspector.c',
     'latch_judge.c',

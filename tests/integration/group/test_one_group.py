@@ -99,7 +99,8 @@ def test_an_old_majority_gives_the_service_up_at_the_new_fence(tmp_path, world):
         networks[0].end()
 
 
-def test_an_old_group_that_returns_reads_each_fence_before_it_grants_the_lease(tmp_path):
+@pytest.mark.parametrize("is_frozen", [False, True])
+def test_an_old_group_that_returns_reads_each_fence_before_it_grants_the_lease(tmp_path, is_frozen):
     last = f"/services/{names(16)[-1]}/regions/{EAST}/lease"
     with world_with(tmp_path, 16 * [EAST]) as world, started(tmp_path, world, [EAST]) as group:
         old = group.nodes["n1"]
@@ -107,11 +108,13 @@ def test_an_old_group_that_returns_reads_each_fence_before_it_grants_the_lease(t
         adopt_all(group)
         wait_until(lambda: old.get(last)[0] == 200, 30, "a lease")
         group.ctl("backup", tmp_path / "backup")
-        old.terminate()
+        leave, come_back = (old.stop, old.resume) if is_frozen else (old.terminate, old.start)
+        leave()
         with restored_elsewhere(tmp_path, world, tmp_path / "backup") as other:
             adopt_all(other)
             wait_until(lambda: len(world.effects()) == 32, 60, "each service has its new fence")
-            old.start()
+            time.sleep(5 * is_frozen)  # a shorter pause counts as no absence
+            come_back()
             wait_until(old.is_ready, 30, "the old node runs")
             seen = set()
             wait_until(lambda: seen.add(old.get(last)[0]) or len(old.logged("state_event", kind="superseded")) == 16,

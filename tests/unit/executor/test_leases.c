@@ -24,7 +24,6 @@ static void open_with_lease(struct group *group, uint32_t services) {
     group_adopt_all(group);
     free(spec);
     leases_lead(&book, true, 1000);
-    leases_doubt_only(&book, 0, 1000);
 }
 
 TEST(test_after_an_election_the_longest) {
@@ -86,16 +85,14 @@ TEST(test_only_what_is_asked_for) {
 TEST(test_a_group_that_was_away_looks_around_first) {
     static const struct {
         uint64_t led_ms, now_ms;
-        uint32_t unread, count;
-    } cases[] = {{0, 50000, 0, 0},     {0, 52000, 0, 1},     {40000, 51999, 0, 0},
-                 {47000, 50000, 1, 1}, {40000, 79999, 1, 0}, {40000, 52000, 2, 1},
-                 {40000, 80000, 1, 1}};
+        uint32_t count;
+    } cases[] = {{0, 50000, 0}, {0, 52000, 1}, {40000, 51999, 0}, {47000, 50000, 1}};
     struct group group;
     open_with_lease(&group, 1);
     for (size_t i = 0; i < ARRAY_LENGTH(cases); i++) {
-        book.led_ms = cases[i].led_ms;
+        book = (struct leases){.led_ms = cases[i].led_ms};
+        assert_int_equal(leases_see_leader(&book, 50000), cases[i].led_ms < 45000);
         leases_lead(&book, true, 50000);
-        leases_doubt_only(&book, cases[i].unread, cases[i].now_ms);
         leases_grant(&book, group.state, UINT64_MAX, cases[i].now_ms, &answer);
         assert_int_equal(answer.grant_count, cases[i].count);
     }
@@ -166,7 +163,6 @@ TEST(test_an_epoch_is_of_one_region) {
     group_adopt_all(&group);
     free(spec);
     leases_lead(&book, true, 1000);
-    leases_doubt_only(&book, 0, 1000);
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     leases_grant(&book, group.state, UINT64_MAX, 50000, &answer);
     assert_string_equal(answer.grants[0].region, "us-east-1");

@@ -191,6 +191,7 @@ TEST(test_an_outage_hurries_the_rounds, PLAYED) {
     end(&looking);
 }
 
+/* The move needs Route 53's requests more. */
 /* The move ends after the round has read the zone, but before the round is over. */
 TEST(test_an_own_zone_is_read_soon_after_a_quick_move, PLAYED) {
     struct scene *scene = *state;
@@ -205,7 +206,6 @@ TEST(test_an_own_zone_is_read_soon_after_a_quick_move, PLAYED) {
     end(&looking);
 }
 
-/* The move needs Route 53's requests more. */
 TEST(test_an_outage_hurries_no_round_during_a_move) {
     static struct scene scene;
     struct looking looking;
@@ -230,72 +230,6 @@ TEST(test_a_fence_that_is_gone, PLAYED) {
     scene_answer(scene, scene_read(scene));
     assert_int_equal(found(&looking)->facts.result, TARGET_FOREIGN);
     assert_int_equal(found(&looking)->facts.remedy, TARGET_REMEDY_ADOPT);
-    end(&looking);
-}
-
-TEST(test_a_lease_doubles_the_rounds, PLAYED) {
-    struct scene *scene = *state;
-    struct looking looking;
-    scene->group.state->spec.services[0].policy.lease_ms = 10000;
-    begin(&looking, scene);
-    assert_int_equal(pause_after_round_ms(&looking), EVERY_MS / 2);
-    end(&looking);
-}
-
-TEST(test_a_new_leader_reads_the_fences_of_leases_first) {
-    static struct scene scene;
-    struct looking looking;
-    struct spec *spec = spec_example();
-    (void)spec_add_service(spec, "reports");
-    (void)spec_add_service(spec, "billing");
-    spec->services[1].policy.lease_ms = spec->services[2].policy.lease_ms = 10000;
-    scene_open_with(&scene, spec);
-    free(spec);
-    (void)TEXT_COPY(scene_target(&scene, "reports", "Z1")->fence, "prod/reports/900.9/1");
-    begin(&looking, &scene);
-    assert_int_equal(inspector_doubted_leases(looking.inspector), 6);
-    assert_string_equal(scene_read(&scene)->target->service, "reports");
-    assert_true(pause_after_round_ms(&looking) <= 100);
-    assert_string_equal(scene_read(&scene)->target->service, "billing");
-    assert_int_equal(inspector_doubted_leases(looking.inspector), 6);
-    scene_pass_ms(&scene, 2001); /* the read hangs; the successor's fence still counts */
-    assert_int_equal(inspector_doubted_leases(looking.inspector), 2);
-    (void)pause_after_round_ms(&looking);
-    poller_run(POLLER(looking.inspector));
-    assert_string_equal(scene_read(&scene)->target->service, "nocturnal");
-    assert_int_equal(inspector_doubted_leases(looking.inspector), 2);
-    scene_answer(&scene, scene_read(&scene));
-    end(&looking);
-    scene_close(&scene);
-}
-
-TEST(test_a_read_of_an_earlier_term_replaces_none, PLAYED) {
-    struct scene *scene = *state;
-    struct looking looking;
-    scene->group.state->spec.services[0].policy.lease_ms = 10000;
-    begin(&looking, scene);
-    scene_pass_ms(scene, 6000);
-    poller_lead(POLLER(looking.inspector), true, scene->group.term + 1);
-    assert_int_equal(inspector_doubted_leases(looking.inspector), 1);
-    (void)pause_after_round_ms(&looking);
-    assert_int_equal(inspector_doubted_leases(looking.inspector), 1);
-    scene_answer(scene, scene_read(scene));
-    end(&looking);
-}
-
-/* Its members may hang in a dead region. */
-TEST(test_no_lease_waits_for_a_set_beside_a_zone, PLAYED) {
-    struct scene *scene = *state;
-    struct looking looking;
-    scene->group.state->spec.services[0].policy.lease_ms = 10000;
-    scene->group.state->spec.services[0].mongo =
-        (struct spec_mongo){.used = true, .steer = MONGO_STEER_CONFIG};
-    begin(&looking, scene);
-    scene_answer(scene, scene_read(scene));
-    inspector_see_config(looking.inspector, 0, 7);
-    poller_run(POLLER(looking.inspector));
-    assert_int_equal(scene->request_count, 0);
-    assert_int_equal(inspector_doubted_leases(looking.inspector), 0);
     end(&looking);
 }
 

@@ -46,4 +46,12 @@ bool any_service_moves(const struct state *state);
  * must slow down: 2 if the latches have more checks than Route 53's burst covers, and else 1. */
 uint32_t health_status_slowdown(const struct spec *spec);
 
+/* A service's fenced targets are numbered from 0: its zones, then its replica set if Noctua writes
+ * the set's config, then its latch. */
+uint32_t fenced_target_count(const struct spec_service *spec);
+enum target_kind fenced_target_kind(const struct spec_service *spec, uint32_t index);
+/* Fills *ret for a read of that target, and returns its kind. */
+enum target_kind fenced_target_at(const struct state *state, uint32_t service, uint32_t index,
+                                  struct driver_target *ret);
+
 #endif

@@ -20,7 +20,6 @@ struct leases {
     uint64_t term_start_ms;
     uint64_t led_ms; /* when this node last knew a working leader, itself included; 0: never */
     uint64_t first_grant_ms; /* no lease is granted before this time */
-    uint64_t doubted;        /* a bit for each service that gets no lease yet */
     struct {
         char service[NAME_SIZE]; /* "" if the slot is free */
         uint64_t until_ms;
@@ -28,15 +27,14 @@ struct leases {
 };
 
 /* Call this when the node gains or loses the leadership. It forgets the leases that were granted in
- * earlier Raft terms.
- *
- * A group that had no leader for a while may have been replaced meanwhile. Its new leader grants
- * nothing for a moment, in which it asks the other nodes. It also doubts every service's lease. */
+ * earlier Raft terms. */
 void leases_lead(struct leases *leases, bool leads, uint64_t now_ms);
 
-/* Limits the doubt to `services`, whose fences the leader must still read. The doubt ends for good
- * when no service is left, or after 30 s. Call this before leases_grant. */
-void leases_doubt_only(struct leases *leases, uint64_t services, uint64_t now_ms);
+/* Call this every second while the node knows a working leader, itself included, and before
+ * leases_grant. Returns true if the node knew none for a while, or was frozen. The group may have
+ * been replaced meanwhile, so nothing is granted for a moment, in which the node asks the others.
+ */
+bool leases_see_leader(struct leases *leases, uint64_t now_ms);
 
 /* Grants each requested lease that the committed state allows, and remembers when the lease ends.
  * `services` has a bit for each service whose lease is requested, by index in the spec. The caller

@@ -28,6 +28,7 @@
 #include "watch/backup_watch.h"
 #include "watch/capacity_watch.h"
 #include "watch/dns_watch.h"
+#include "watch/fence_watch.h"
 #include "watch/finder.h"
 #include "watch/inspector.h"
 #include "watch/latch_watch.h"
@@ -36,7 +37,7 @@
 #include "watch/rehearsal_watch.h"
 #include "watch/served_watch.h"
 
-#define NODE_POLLER_COUNT 17
+#define NODE_POLLER_COUNT 18
 
 /* Times are CLOCK_BOOTTIME. */
 struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
@@ -97,6 +98,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
      * `pollers` points to each of them. It also points to one more poller, which reads CloudWatch
      * checks and is part of the member `observer`. */
     struct inspector *inspector;
+    struct fence_watch *fence_watch;
     struct name_watch *name_watch;
     struct finder *finder;
     struct capacity_watch *capacity_watch;
@@ -206,6 +208,8 @@ void node_on_lease_polled(uv_async_t *async);
 
 /* --- report.c --- */
 
+/* Notes that this node knows a working leader now (leases_see_leader). */
+void node_see_leader(struct noctuad *node);
 /* Builds node->report and sends it to the leader. */
 void node_send_report(struct noctuad *node);
 /* If this node is the leader and its last report names a target that it can't reach, sends that

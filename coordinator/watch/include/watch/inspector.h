@@ -71,9 +71,9 @@ static inline bool inspection_is_current(const struct inspection *found,
 
 struct inspector;
 
-/* Creates the poller (poller/poller.h). The poller reads all targets in a round, and begins a round
- * every options->every_ms, or twice as often if a service has a lease. But it reads a service's
- * targets soon after the service has moved or was adopted. The caller closes the drivers. */
+/* Creates the poller (poller/poller.h). The poller reads all targets in a round, and pauses for
+ * options->every_ms between two rounds. But it reads a service's targets soon after the service has
+ * moved or was adopted. The caller closes the drivers. */
 struct inspector *inspector_create(const struct poller_options *options,
                                    struct driver *const drivers[TARGET_KIND_COUNT]);
 /* Makes the inspector pass each reading of a zone on to the name watch. */
@@ -94,9 +94,6 @@ void inspector_find_facts(const struct inspector *inspector, const char *service
  * incarnation. An epoch above the service's shows that the group has forgotten some operations, for
  * example because its disks were restored from older copies. */
 void inspector_add_fences(const struct inspector *inspector, struct policy_input *input);
-/* Returns a bit for each service whose fences a new leader is about to read for the first time, or
- * in which it has just found a successor's fence. A read that hangs ends the wait for the rest. */
-uint64_t inspector_doubted_leases(const struct inspector *inspector);
 /* Reports the zones whose records point to a wrong region. ret[service][region] is a bitmask of the
  * service's zones. The function sets a zone's bit if all of the zone's wrong records point to that
  * region. It never clears a bit. The result is used as policy_input.stray_zones (core/policy.h). */
