@@ -481,8 +481,9 @@ TEST(test_a_cold_standby_gets_the_users_of_a_dead_region, SHOWN) {
 TEST(test_records_may_have_changed_without_a_reply, SHOWN) {
     open_with(0);
     begin_switchover(STEP_DNS);
-    const struct step *dns = execution_find_step(group_execution(&group), STEP_DNS);
-    group_execution(&group)->steps[dns - group_execution(&group)->steps].phase = STEP_ATTEMPTED;
+    struct execution *execution = &group_service(&group)->execution;
+    const struct step *dns = execution_find_step(execution, STEP_DNS);
+    execution->steps[dns - execution->steps].phase = STEP_ATTEMPTED;
     expect_course_part(LEADER_PLACE, "has the lease; the records may point to us-west-2 already");
 }
 
