@@ -42,15 +42,18 @@ void move_note_redirect(struct state *state, uint32_t service) {
     }
 }
 
-/* Users lose nothing while the last lease is still running out. */
-static bool has_disturbed_users(const struct execution *execution) {
+/* Users lose nothing while the last lease is still running out. But that lease was partly over when
+ * the step began, and a renewal takes time, so only the first half of the wait is harmless. */
+static bool has_disturbed_users(const struct state *state, uint32_t service) {
+    const struct execution *execution = &state->services[service].execution;
+    uint64_t lease_ms = state->spec.services[service].policy.lease_ms;
     bool has = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        has = has ||
-              (step->kind == STEP_LEASE
-                   ? step->phase == STEP_DONE
-                   : step_kinds[step->kind].move_stage == MOVE_CUTS_OVER && step->start_index != 0);
+        bool is_harmless = step->kind == STEP_LEASE && step->phase != STEP_DONE &&
+                           state->time_ms <= step->started_wall_ms + lease_ms / 2;
+        has = has || (step_kinds[step->kind].move_stage == MOVE_CUTS_OVER &&
+                      step->start_index != 0 && !is_harmless);
     }
     return has;
 }
@@ -64,7 +67,7 @@ void bounds_note_end(struct state *state, uint32_t service) {
         execution->to != move_users_region(s) && execution->begun_index != 0) {
         s->last_move_end_ms = committed_time_nonzero(state);
     }
-    if (execution->is_ruled && has_disturbed_users(execution) && !is_persons_choice &&
+    if (execution->is_ruled && has_disturbed_users(state, service) && !is_persons_choice &&
         execution->to != move_users_region(s)) {
         s->fruitless_ms[1] = s->fruitless_ms[0];
         s->fruitless_ms[0] = committed_time_nonzero(state);

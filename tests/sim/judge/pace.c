@@ -246,10 +246,12 @@ static void note_fruitless(struct judged_pace *pace, const struct state *state) 
     pace->may_be_fruitless = false;
 }
 
-static bool only_awaits_lease(const struct execution *execution) {
+static bool only_awaits_lease(const struct state *state, const struct execution *execution,
+                              uint64_t lease_ms) {
     struct execution rest = *execution;
     for (uint32_t i = 0; i < rest.step_count; i++) {
-        if (rest.steps[i].kind == STEP_LEASE && rest.steps[i].phase != STEP_DONE) {
+        if (rest.steps[i].kind == STEP_LEASE && rest.steps[i].phase != STEP_DONE &&
+            state->time_ms <= rest.steps[i].started_wall_ms + lease_ms / 2) {
             rest.steps[i] = (struct step){.kind = STEP_LEASE};
         }
     }
@@ -257,15 +259,17 @@ static bool only_awaits_lease(const struct execution *execution) {
 }
 
 /* A cut-over that a person has cancelled isn't fruitless, but it starts `cooldown`. */
-static void note_cut_over(struct judged_pace *pace, const struct state *state,
-                          const struct execution *execution, uint32_t users) {
+static void note_cut_over(struct judged_pace *pace, const struct state *state, uint32_t s,
+                          uint32_t users) {
+    const struct execution *execution = &state->services[s].execution;
     bool has_succeeded = execution->result == RESULT_DONE || execution->result == RESULT_RELEASED;
     if (pace->is_automatic && execution->to != users && execution->cancelled &&
         !execution->withdrawn && !execution_is_open(execution)) {
         pace->cooled_ms = now_ms(state);
     }
-    pace->may_be_fruitless = !only_awaits_lease(execution) && execution->to != users &&
-                             !has_succeeded && (!execution->cancelled || execution->withdrawn);
+    pace->may_be_fruitless =
+        !only_awaits_lease(state, execution, state->spec.services[s].policy.lease_ms) &&
+        execution->to != users && !has_succeeded && (!execution->cancelled || execution->withdrawn);
     if (pace->may_be_fruitless && !execution_is_open(execution)) {
         note_fruitless(pace, state);
     }
@@ -329,7 +333,7 @@ void judge_note_pace(struct sim *sim, const struct state *state, uint32_t s,
     pace->may_cool = pace->is_automatic && execution->turn != TURN_UNDO;
     if (execution->is_ruled) {
         if (goes_on) {
-            note_cut_over(pace, state, execution, sim->judged->services[s].move.users);
+            note_cut_over(pace, state, s, sim->judged->services[s].move.users);
         }
     } else if (pace->has_stages) {
         note_level4_move(pace, state, service, has_ended);

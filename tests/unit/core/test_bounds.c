@@ -179,6 +179,15 @@ TEST(test_a_lease_that_never_ran_out_is_no_fruitless_cut_over, PLAY) {
     assert_int_equal(group_service(group)->fruitless_ms[0], 0);
 }
 
+TEST(test_a_lease_that_may_have_run_out_is_a_fruitless_cut_over, PLAY) {
+    struct group *group = play_open(0);
+    play_failover(group);
+    group_pass(group, group->state->spec.services[0].policy.lease_ms / 2 + 1000);
+    assert_int_equal(group_tick(group), CORE_OK);
+    assert_int_equal(play_turn(group, EAST), CORE_OK);
+    assert_int_not_equal(group_service(group)->fruitless_ms[0], 0);
+}
+
 TEST(test_a_preparation_and_a_persons_cancel_are_not_fruitless, PLAY) {
     struct group *group = play_open(WITH_COPIES);
     play_failover(group);
