@@ -172,7 +172,10 @@ static void judge_idle_run(const struct moment *m, uint64_t look_us) {
                    !may_await_program(m) &&
                    truth_observed_us(m->sim, NONE_INDEX) > REPORT_EXPIRE_MS * SIM_MS;
     m->move->run_idle_us = is_idle ? m->move->run_idle_us + look_us : 0;
-    if (is_idle && m->move->run_idle_us > step_within_us(m)) {
+    /* A person's retry of a step `scale` waits until the earlier request has ended. */
+    bool follows_request = is_idle && run->steps[run->step].retries > 0 &&
+                           run->steps[run->step].what.kind == RUN_SCALE;
+    if (is_idle && m->move->run_idle_us > step_within_us(m) + follows_request * READ_US) {
         sim_broken(m->sim, WAITS, "svc%u: step %u of run %llu has waited for %.0f s", m->s + 1,
                    run->step + 1, (unsigned long long)run->number, seconds(m->move->run_idle_us));
     }
