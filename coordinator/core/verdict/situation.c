@@ -257,7 +257,10 @@ static void read_dns_steps(struct reading *r, struct situation *is) {
      * active region, which is the move's destination. One changed zone is enough: an undo would
      * help the users of the other zones, but strand the users of the changed zone. */
     uint32_t left_regions = r->input->readings[r->service].left_regions;
-    if (is->move.may_arrive_ms != 0 && (left_regions >> is->users & 1) != 0) {
+    /* If the change is stuck, users have reached home all the same while the latch's region is
+     * down. */
+    bool have_fallen_back = r->zones_fail && users_fall_back_to(r, r->s->active);
+    if ((is->move.may_arrive_ms != 0 && (left_regions >> is->users & 1) != 0) || have_fallen_back) {
         is->users = r->s->active;
     }
 }

@@ -6,9 +6,9 @@ FAULTS = ["worse-than-nothing", "stranded", "sent-to-worse", "needless-pause", "
           "restless", "two-stores", SERVES_LESS]
 
 
-def clause(what, old, new, features=None):
+def clause(what, old, new, features=None, file="rule.c"):
     """`what` says how the rule behaves without the clause."""
-    return Mutant(what, FAULTS, [(CORE + "verdict/rule.c", old, new)],
+    return Mutant(what, FAULTS, [(f"{CORE}verdict/{file}", old, new)],
                   options=("--nights", *(("--with", features) if features else ())))
 
 
@@ -132,6 +132,12 @@ RULE_MUTANTS = {
         "a region that may only look dead is left although the cut-over has failed",
         "j->ruling->certain_ms && !is->cannot_return;",
         "j->ruling->certain_ms && false;",
+    ),
+    "fall-back-unknown": clause(
+        "a move is redirected from home, although the dead latch has sent the users there",
+        "have_fallen_back = r->zones_fail &&",
+        "have_fallen_back = false &&",
+        file="situation.c",
     ),
     "dying-cold-standby-tried-for-ever": clause(
         "a cold standby that answers for a moment stays the last resort after two fruitless cut-overs",
