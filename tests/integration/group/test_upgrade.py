@@ -79,8 +79,14 @@ class Load:
         assert not self.failed, self.failed
         assert not self.wrong, self.wrong
         assert self.polls > 100
-        seen = [e["why"] for e, _ in invariants.committed_events(self.group.nodes.values())
-                if e["kind"].startswith("override") and e["why"].startswith("load number")]
+
+        def logged():
+            return [e["why"] for e, _ in invariants.committed_events(self.group.nodes.values())
+                    if e["kind"].startswith("override") and e["why"].startswith("load number")]
+
+        # A node's own thread writes its log lines, perhaps after the answer.
+        noctua.wait_until(lambda: self.taken[-1][0] in logged(), 10, "the last command is logged")
+        seen = logged()
         assert len(seen) == len(set(seen))
         assert set(seen) == {reason for reason, _ in self.taken}
 
