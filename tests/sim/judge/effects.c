@@ -136,7 +136,7 @@ void judge_fence(struct sim *sim, uint32_t zone, const char *before, const char 
     char text[FENCE_SIZE];
     bool deletes_again = false;
     if (sim->loss.has_rivals) {
-        rivals_note_fence(sim, after);
+        rivals_note_fence(sim, after, zone == WORLD_ZONE_MAX);
         return;
     }
     if (after[0] == '\0') {

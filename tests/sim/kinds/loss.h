@@ -40,7 +40,7 @@ void loss_adopt(struct sim_node *leader, const struct facts *facts, uint32_t ser
 void rivals_draw(struct sim *sim);
 void rivals_run(struct sim *sim);
 /* A zone has got this fence; a node has answered that the region holds the lease. */
-void rivals_note_fence(struct sim *sim, const char *text);
+void rivals_note_fence(struct sim *sim, const char *text, bool is_in_set);
 void rivals_note_lease(struct sim_node *node, uint32_t service, uint32_t region, const char *body);
 
 /* --- loss_command.c --- */

@@ -34,6 +34,8 @@ static struct {
     /* The group's last command to adopt the service came after all other groups were stopped. */
     bool is_alone[GROUP_MAX][WORLD_SERVICE_MAX];
     uint64_t fence_incarnation[WORLD_SERVICE_MAX], fence_us[WORLD_SERVICE_MAX];
+    uint64_t outside_set_us[WORLD_SERVICE_MAX]; /* when a zone or the latch got that incarnation */
+    uint64_t cut_until_us[GROUP_MAX];           /* a founder can't read the set until then */
     struct grant grants[GRANT_MAX];
     uint32_t grant_count;
 } rivals;
@@ -56,13 +58,19 @@ void rivals_draw(struct sim *sim) {
 
 /* --- the judges --- */
 
-void rivals_note_fence(struct sim *sim, const char *text) {
+void rivals_note_fence(struct sim *sim, const char *text, bool is_in_set) {
     struct fence fence;
     for (uint32_t s = 0; s < sim->service_count && fence_parse(text, WORLD_CLUSTER, &fence); s++) {
         if (text_equal(fence.service, world_services[s]) &&
             fence.incarnation > rivals.fence_incarnation[s]) {
             rivals.fence_incarnation[s] = fence.incarnation;
             rivals.fence_us[s] = sim->now_us;
+            rivals.outside_set_us[s] = UINT64_MAX;
+        }
+        if (text_equal(fence.service, world_services[s]) && !is_in_set &&
+            fence.incarnation == rivals.fence_incarnation[s] &&
+            rivals.outside_set_us[s] == UINT64_MAX) {
+            rivals.outside_set_us[s] = sim->now_us;
         }
     }
 }
@@ -75,6 +83,11 @@ static uint64_t number_after(const char *body, const char *key) {
 /* A stopped group can't read the fence, so for it the time counts from its start. */
 static void judge_lateness(struct sim *sim, const struct grant *grant) {
     uint64_t since_us = rivals.fence_us[grant->service];
+    uint64_t readable_us = rivals.cut_until_us[grant->group];
+    if (rivals.outside_set_us[grant->service] < readable_us) {
+        readable_us = rivals.outside_set_us[grant->service];
+    }
+    since_us = readable_us > since_us ? readable_us : since_us;
     since_us =
         rivals.started_us[grant->group] > since_us ? rivals.started_us[grant->group] : since_us;
     if (grant->incarnation < rivals.fence_incarnation[grant->service] &&
@@ -195,6 +208,7 @@ static void found_group(struct sim *sim, struct sim_node *founder) {
     }
     memset(rivals.is_alone, 0, sizeof rivals.is_alone);
     rivals.group_of[founder->place] = group;
+    rivals.cut_until_us[group] = until_us;
     for (uint32_t g = 0; g < group; g++) {
         if (rivals.stopped_us[g] == 0 && one_in(sim, 3)) {
             set_group_running(sim, g, false);
