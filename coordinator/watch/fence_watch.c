@@ -9,7 +9,7 @@
 #define GAP_MS 250 /* the usual pause for each read, which leaves Route 53's requests to moves */
 #define READS_AT_ONCE 32
 /* After a return, leases wait this long for the reads, and a little longer for each read, because
- * Route 53 takes only eight requests a second. */
+ * Noctua sends Route 53 only eight requests a second. */
 #define WAIT_MS 3000
 #define WAIT_PER_READ_MS 125
 /* A leader that is elected this soon after a return can't rely on its predecessor's reads. */

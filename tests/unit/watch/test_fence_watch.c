@@ -78,6 +78,16 @@ TEST(test_a_read_that_hangs_holds_only_its_own_lease_and_not_for_long, WATCHED) 
     assert_int_equal(fence_watch_doubts(watch), 0);
 }
 
+TEST(test_a_read_that_fails_ends_the_wait_and_is_repeated_in_turn, WATCHED) {
+    fence_watch_note_return(watch);
+    assert_int_equal(poll_after(0), 2);
+    scene_fail_read(&scene, scene_read(&scene), ERROR_UNAVAILABLE, "status 503");
+    answer_all();
+    assert_int_equal(fence_watch_doubts(watch), 0);
+    assert_int_equal(poll_after(EVERY_MS / 2), 1);
+    assert_string_equal(scene_read(&scene)->target->service, "reports");
+}
+
 TEST(test_a_read_from_before_the_return_is_repeated, WATCHED) {
     assert_int_equal(poll_after(0), 1);
     fence_watch_note_return(watch);

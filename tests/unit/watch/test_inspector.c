@@ -233,6 +233,17 @@ TEST(test_a_fence_that_is_gone, PLAYED) {
     end(&looking);
 }
 
+TEST(test_a_read_of_an_earlier_term_is_repeated, PLAYED) {
+    struct scene *scene = *state;
+    struct looking looking;
+    begin(&looking, scene);
+    poller_lead(POLLER(looking.inspector), true, scene->group.term + 1);
+    (void)pause_after_round_ms(&looking);
+    scene_answer(scene, scene_read(scene));
+    assert_int_equal(found(&looking)->facts.result, TARGET_RIGHT);
+    end(&looking);
+}
+
 /* The group's disks were put back from older copies: its targets know more than it. */
 TEST(test_a_fence_that_is_newer_than_the_group, PLAYED) {
     struct scene *scene = *state;
