@@ -43,15 +43,17 @@ void move_note_redirect(struct state *state, uint32_t service) {
 }
 
 /* Users lose nothing while the last lease is still running out. But that lease was partly over when
- * the step began, and a renewal takes time, so only the first half of the wait is harmless. */
+ * the step began, and a renewal takes time, so only the first half of the wait is harmless. The
+ * step ends at once if an earlier move has taken the lease, and that move has counted the pause. */
 static bool has_disturbed_users(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     uint64_t lease_ms = state->spec.services[service].policy.lease_ms;
     bool has = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        bool is_harmless = step->kind == STEP_LEASE && step->phase != STEP_DONE &&
-                           state->time_ms <= step->started_wall_ms + lease_ms / 2;
+        uint64_t half_ms = step->started_wall_ms + lease_ms / 2;
+        bool is_harmless =
+            step->kind == STEP_LEASE && state->time_ms <= half_ms && step->ended_wall_ms <= half_ms;
         has = has || (step_kinds[step->kind].move_stage == MOVE_CUTS_OVER &&
                       step->start_index != 0 && !is_harmless);
     }

@@ -250,8 +250,9 @@ static bool only_awaits_lease(const struct state *state, const struct execution 
                               uint64_t lease_ms) {
     struct execution rest = *execution;
     for (uint32_t i = 0; i < rest.step_count; i++) {
-        if (rest.steps[i].kind == STEP_LEASE && rest.steps[i].phase != STEP_DONE &&
-            state->time_ms <= rest.steps[i].started_wall_ms + lease_ms / 2) {
+        uint64_t half_ms = rest.steps[i].started_wall_ms + lease_ms / 2;
+        if (rest.steps[i].kind == STEP_LEASE && rest.steps[i].ended_wall_ms <= half_ms &&
+            state->time_ms <= half_ms) {
             rest.steps[i] = (struct step){.kind = STEP_LEASE};
         }
     }

@@ -78,9 +78,16 @@ TEST(test_apply_refuses_a_decision_that_has_lost_its_exemption, PLAY) {
 
 /* --- fruitless cut-overs --- */
 
+/* Committed time stands still meanwhile, as it may between two TICKs. */
+static void let_lease_run_out(struct group *group) {
+    assert_int_equal(play_step(group, STEP_LEASE)->phase, STEP_INTENDED);
+    group_pass(group, group->state->spec.services[0].policy.lease_ms);
+    assert_int_equal(play_end(group, STEP_LEASE, STEP_DONE), CORE_OK);
+}
+
 static void give_up_cut_over(struct group *group) {
     play_failover_for_errors(group);
-    play_until(group, STEP_SWITCH);
+    let_lease_run_out(group);
     assert_int_equal(play_turn(group, EAST), CORE_OK);
 }
 
@@ -186,6 +193,18 @@ TEST(test_a_lease_that_may_have_run_out_is_a_fruitless_cut_over, PLAY) {
     assert_int_equal(group_tick(group), CORE_OK);
     assert_int_equal(play_turn(group, EAST), CORE_OK);
     assert_int_not_equal(group_service(group)->fruitless_ms[0], 0);
+}
+
+TEST(test_a_redirection_that_finds_the_lease_gone_is_not_fruitless_too, PLAY) {
+    struct group *group = play_open(WITH_MORE_REGIONS);
+    play_failover(group);
+    let_lease_run_out(group);
+    assert_int_equal(play_turn(group, NORTH), CORE_OK);
+    assert_int_not_equal(group_service(group)->fruitless_ms[0], 0);
+    assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
+    assert_int_equal(play_end(group, STEP_LEASE, STEP_DONE), CORE_OK);
+    assert_int_equal(play_turn(group, EAST), CORE_OK);
+    assert_int_equal(group_service(group)->fruitless_ms[1], 0);
 }
 
 TEST(test_a_preparation_and_a_persons_cancel_are_not_fruitless, PLAY) {
