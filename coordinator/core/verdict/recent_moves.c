@@ -52,8 +52,8 @@ static bool has_disturbed_users(const struct state *state, uint32_t service) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         uint64_t half_ms = step->started_wall_ms + lease_ms / 2;
-        bool is_harmless =
-            step->kind == STEP_LEASE && state->time_ms <= half_ms && step->ended_wall_ms <= half_ms;
+        bool has_waited = step->phase == STEP_DONE && step->ended_wall_ms > half_ms;
+        bool is_harmless = step->kind == STEP_LEASE && !has_waited && state->time_ms <= half_ms;
         has = has || (step_kinds[step->kind].move_stage == MOVE_CUTS_OVER &&
                       step->start_index != 0 && !is_harmless);
     }

@@ -251,8 +251,8 @@ static bool only_awaits_lease(const struct state *state, const struct execution 
     struct execution rest = *execution;
     for (uint32_t i = 0; i < rest.step_count; i++) {
         uint64_t half_ms = rest.steps[i].started_wall_ms + lease_ms / 2;
-        if (rest.steps[i].kind == STEP_LEASE && rest.steps[i].ended_wall_ms <= half_ms &&
-            state->time_ms <= half_ms) {
+        bool has_waited = rest.steps[i].phase == STEP_DONE && rest.steps[i].ended_wall_ms > half_ms;
+        if (rest.steps[i].kind == STEP_LEASE && !has_waited && state->time_ms <= half_ms) {
             rest.steps[i] = (struct step){.kind = STEP_LEASE};
         }
     }
