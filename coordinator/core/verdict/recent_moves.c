@@ -44,7 +44,7 @@ void move_note_redirect(struct state *state, uint32_t service) {
 
 /* Users lose nothing while the last lease is still running out. But that lease was partly over when
  * the step began, and a renewal takes time, so only the first half of the wait is harmless. The
- * step ends at once if an earlier move has taken the lease, and that move has counted the pause. */
+ * step ends at once if an earlier move has taken the lease, and then adds nothing to the pause. */
 static bool has_disturbed_users(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     uint64_t lease_ms = state->spec.services[service].policy.lease_ms;

@@ -258,8 +258,9 @@ static void read_dns_steps(struct reading *r, struct situation *is) {
      * help the users of the other zones, but strand the users of the changed zone. */
     uint32_t left_regions = r->input->readings[r->service].left_regions;
     /* If the change is stuck, users have reached home all the same while the latch's region is
-     * down. */
-    bool have_fallen_back = r->zones_fail && users_fall_back_to(r, r->s->active);
+     * down. If home dies too, the move must be free to go elsewhere. */
+    bool have_fallen_back = r->zones_fail && users_fall_back_to(r, r->s->active) &&
+                            standing_of(r->state, r->service, r->s->active) != STANDING_DEAD;
     if ((is->move.may_arrive_ms != 0 && (left_regions >> is->users & 1) != 0) || have_fallen_back) {
         is->users = r->s->active;
     }

@@ -207,6 +207,18 @@ TEST(test_a_redirection_that_finds_the_lease_gone_is_not_fruitless_too, PLAY) {
     assert_int_equal(group_service(group)->fruitless_ms[1], 0);
 }
 
+TEST(test_a_redirection_that_keeps_the_lease_away_for_long_is_fruitless, PLAY) {
+    struct group *group = play_open(WITH_MORE_REGIONS);
+    play_failover(group);
+    let_lease_run_out(group);
+    assert_int_equal(play_turn(group, NORTH), CORE_OK);
+    assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
+    assert_int_equal(play_end(group, STEP_LEASE, STEP_DONE), CORE_OK);
+    play_wait(group, CONFIRM_S);
+    assert_int_equal(play_turn(group, EAST), CORE_OK);
+    assert_int_not_equal(group_service(group)->fruitless_ms[1], 0);
+}
+
 TEST(test_a_preparation_and_a_persons_cancel_are_not_fruitless, PLAY) {
     struct group *group = play_open(WITH_COPIES);
     play_failover(group);

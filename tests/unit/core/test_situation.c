@@ -141,6 +141,20 @@ TEST(test_users_fall_back_home_when_the_latch_dies_with_its_region, PLAY) {
     assert_true(is->regions[EAST].can_get_users && !is->regions[NORTH].can_get_users);
 }
 
+TEST(test_users_count_as_fallen_back_only_while_home_lives, PLAY) {
+    struct group *group = play_open(WITH_LATCH | WITH_MORE_REGIONS);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_on(group);
+    group_service(group)->armed = true;
+    play_failover(group);
+    play_until(group, STEP_DNS);
+    play_kill(group, WEST);
+    group->input.readings[0] = (struct service_readings){.zones_fail = true, .latch_fails = true};
+    assert_int_equal(read_facts(group)->users, EAST);
+    play_kill(group, EAST);
+    assert_int_equal(read_facts(group)->users, WEST);
+}
+
 TEST(test_the_latch_moves_nobody_once_a_zone_has_accepted_a_change, PLAY) {
     struct group *group = play_open(WITH_LATCH);
     group_service(group)->armed = true;
