@@ -26,8 +26,6 @@ struct write_request {
     char *bytes;
 };
 
-static void pump(struct tls_stream *stream);
-
 static void on_handle_closed(uv_handle_t *handle) {
     struct tls_stream *stream = handle->data;
     if (--stream->open_handles > 0) {
@@ -41,7 +39,6 @@ static void on_handle_closed(uv_handle_t *handle) {
     }
     SSL_free(stream->ssl);
     buffer_finish(&stream->ends.output);
-    buffer_finish(&stream->held);
     tls_identity_unref(stream->identity);
     free(stream);
 }
@@ -147,8 +144,6 @@ static void on_deadline(uv_timer_t *timer) {
         stream_end(stream, ERROR_OK, ""); /* keeps the error that began the lingering */
         break;
     case STREAM_READY:
-        pump(stream);
-        break;
     case STREAM_CLOSING:
         break;
     }
@@ -166,8 +161,6 @@ static void on_shutdown(uv_shutdown_t *request, int status) {
  * bytes. */
 static void linger(struct tls_stream *stream, const struct error *error) {
     stream->error = *error;
-    bool was_paused = stream->paused;
-    stream->paused = false;
     if (!flush(stream, NULL, NULL)) {
         return;
     }
@@ -177,8 +170,6 @@ static void linger(struct tls_stream *stream, const struct error *error) {
     int rv = uv_shutdown(&stream->shutdown, (uv_stream_t *)&stream->tcp, on_shutdown);
     if (rv != 0) {
         stream_end(stream, ERROR_OK, "");
-    } else if (was_paused) {
-        tls_stream_set_reading(stream, true);
     }
 }
 
@@ -231,33 +222,14 @@ static bool pump_once(struct tls_stream *stream) {
     return false;
 }
 
-/* Decrypts the available input. If the owner pauses reading meanwhile, the rest is kept in
- * stream->held. */
+/* Decrypts the available input. */
 static void pump(struct tls_stream *stream) {
-    if (stream->pumping) {
-        return;
-    }
-    stream->pumping = true;
-    struct buffer held = stream->held;
-    buffer_init(&stream->held, 0);
-    if (held.size_bytes > 0) {
-        assert(stream->ends.input_bytes == 0);
-        stream->ends.input = (const uint8_t *)held.data;
-        stream->ends.input_bytes = held.size_bytes;
-    }
     bool more = true;
-    while (more && !stream->paused &&
-           (stream->state == STREAM_HANDSHAKE || stream->state == STREAM_READY)) {
+    while (more && (stream->state == STREAM_HANDSHAKE || stream->state == STREAM_READY)) {
         more = pump_once(stream);
-    }
-    if (stream->paused && stream->ends.input_bytes > 0 &&
-        !buffer_append(&stream->held, stream->ends.input, stream->ends.input_bytes)) {
-        stream_end(stream, ERROR_NO_MEMORY, "no memory for input");
     }
     stream->ends.input = NULL;
     stream->ends.input_bytes = 0;
-    buffer_finish(&held);
-    stream->pumping = false;
     if (stream->state == STREAM_HANDSHAKE || stream->state == STREAM_READY) {
         (void)flush(stream, NULL, NULL);
     }
@@ -279,19 +251,10 @@ static void on_read(uv_stream_t *handle, ssize_t size_bytes, const uv_buf_t *buf
     } else if (size_bytes < 0) {
         stream_end(stream, ERROR_UNAVAILABLE, uv_strerror((int)size_bytes));
     } else if (size_bytes > 0 && stream->state != STREAM_LINGERING) {
-        assert(stream->ends.input_bytes == 0 && !stream->paused);
+        assert(stream->ends.input_bytes == 0);
         stream->has_received = true;
-        if (stream->held.size_bytes > 0) {
-            /* Reading has just resumed, and the input from before the pause must be decrypted
-             * first. */
-            if (!buffer_append(&stream->held, buffer->base, (size_t)size_bytes)) {
-                stream_end(stream, ERROR_NO_MEMORY, "no memory for input");
-                return;
-            }
-        } else {
-            stream->ends.input = (const uint8_t *)buffer->base;
-            stream->ends.input_bytes = (size_t)size_bytes;
-        }
+        stream->ends.input = (const uint8_t *)buffer->base;
+        stream->ends.input_bytes = (size_t)size_bytes;
         pump(stream);
     }
 }
@@ -497,28 +460,6 @@ void tls_stream_finish(struct tls_stream *stream) {
         linger(stream, &(struct error){.code = ERROR_OK});
     } else if (stream->state != STREAM_LINGERING) {
         tls_stream_close(stream);
-    }
-}
-
-void tls_stream_set_reading(struct tls_stream *stream, bool reading) {
-    if (stream->state == STREAM_LINGERING && reading) {
-        (void)uv_read_start((uv_stream_t *)&stream->tcp, on_allocate, on_read);
-    }
-    if (stream->state != STREAM_READY || stream->paused == !reading) {
-        return;
-    }
-    stream->paused = !reading;
-    if (!reading) {
-        uv_timer_stop(&stream->timer);
-        (void)uv_read_stop((uv_stream_t *)&stream->tcp);
-        return;
-    }
-    int rv = uv_read_start((uv_stream_t *)&stream->tcp, on_allocate, on_read);
-    if (rv != 0) {
-        stream_end(stream, ERROR_UNAVAILABLE, uv_strerror(rv));
-    } else {
-        /* delivers the held input from the loop */
-        uv_timer_start(&stream->timer, on_deadline, 0, 0);
     }
 }
 

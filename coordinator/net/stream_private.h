@@ -37,17 +37,13 @@ struct tls_stream {
     enum stream_state state;
     unsigned open_handles;
     uv_tcp_t tcp;
-    /* the deadline of the current state; in READY, resumes the input after a pause */
-    uv_timer_t timer;
+    uv_timer_t timer; /* the deadline of the current state; READY has none */
     uv_connect_t connect;
     uv_shutdown_t shutdown;
     struct tls_identity *identity;
     SSL *ssl;
     struct tls_check check;
     struct stream_bio ends;
-    struct buffer held; /* input that came before a pause and wasn't decrypted yet */
-    bool paused;
-    bool pumping;
     bool has_received; /* the other side has sent at least one byte */
     bool abandoned;    /* the owner never got this stream, so on_closed isn't called */
     size_t max_buffered_bytes;

@@ -9,6 +9,7 @@
 #include <openssl/ssl.h>
 
 #include "raw_client.h"
+#include "stream_private.h"
 
 enum { BUFFERED_MAX_BYTES = 1024 * 1024, WAIT_MS = 10000 };
 
@@ -23,8 +24,6 @@ struct end {
     unsigned written, write_errors;
     enum error_code write_error;
     bool echo;
-    bool pause; /* after each piece */
-    unsigned pieces;
 };
 
 static struct {
@@ -65,13 +64,10 @@ static void on_data(struct tls_stream *stream, const void *bytes, size_t size_by
                     void *context) {
     struct end *end = context;
     const uint8_t *at = bytes;
+    (void)stream;
     assert_true(end->ready && !end->closed);
     for (size_t i = 0; i < size_bytes; i++) {
         end->sum += (uint64_t)at[i] * (++end->received_bytes);
-    }
-    end->pieces++;
-    if (end->pause) {
-        tls_stream_set_reading(stream, false);
     }
     if (end->echo) {
         assert_int_equal(write_bytes(end, bytes, size_bytes), ERROR_OK);
@@ -358,6 +354,23 @@ TEST(test_no_answer, open_server, close_server) {
 
 /* --- amounts --- */
 
+struct reading {
+    uv_alloc_cb on_allocate;
+    uv_read_cb on_read;
+};
+
+/* Makes the loop leave the stream's input in the kernel, as a stopped process would. */
+static struct reading stop_reading(struct tls_stream *stream) {
+    struct reading reading = {stream->tcp.alloc_cb, stream->tcp.read_cb};
+    assert_int_equal(uv_read_stop((uv_stream_t *)&stream->tcp), 0);
+    return reading;
+}
+
+static void resume_reading(struct tls_stream *stream, struct reading reading) {
+    assert_int_equal(
+        uv_read_start((uv_stream_t *)&stream->tcp, reading.on_allocate, reading.on_read), 0);
+}
+
 TEST(test_big_write, open_server, close_server) {
     struct end client;
     size_t size_bytes = 5 * BUFFERED_MAX_BYTES + 17; /* alone it may be over the limit */
@@ -381,7 +394,7 @@ TEST(test_output_limit, open_server, close_server) {
     struct end client;
     unsigned taken = 0;
     connect_both(&client, "n2");
-    tls_stream_set_reading(server.accepted.stream, false);
+    struct reading reading = stop_reading(server.accepted.stream);
     uint8_t *bytes = calloc(1, 64 * 1024);
     enum error_code code;
     while ((code = write_bytes(&client, bytes, 64 * 1024)) == ERROR_OK) {
@@ -392,9 +405,7 @@ TEST(test_output_limit, open_server, close_server) {
     }
     assert_int_equal(code, ERROR_LIMIT);
     assert_true(taken >= 15);
-    size_t received_before = server.accepted.received_bytes;
-    tls_stream_set_reading(server.accepted.stream, true);
-    assert_int_equal(server.accepted.received_bytes, received_before); /* never from inside */
+    resume_reading(server.accepted.stream, reading);
     KIT_WAIT(tls_stream_buffered_bytes(client.stream) == 0, WAIT_MS);
     assert_int_equal(write_bytes(&client, bytes, 64 * 1024), ERROR_OK);
     size_t expected = (size_t)(taken + 1) * 64 * 1024;
@@ -404,48 +415,12 @@ TEST(test_output_limit, open_server, close_server) {
     close_client(&client);
 }
 
-static void on_idle(uv_idle_t *idle) {
-    (void)idle;
-    if (server.accepted.stream != NULL) {
-        tls_stream_set_reading(server.accepted.stream, true);
-    }
-}
-
-/* Pausing after every record, in the middle of what was read, loses nothing and reorders nothing.
- */
-TEST(test_pauses, open_server, close_server) {
-    struct end client;
-    uint8_t bytes[1000];
-    uint64_t sum = 0;
-    size_t total = 0;
-    uv_idle_t idle;
-    connect_both(&client, "n2");
-    server.accepted.pause = true;
-    assert_int_equal(uv_idle_init(kit_loop(), &idle), 0);
-    assert_int_equal(uv_idle_start(&idle, on_idle), 0);
-    for (unsigned i = 0; i < 500; i++) {
-        for (size_t j = 0; j < sizeof bytes; j++) {
-            bytes[j] = (uint8_t)(i + j);
-            sum += (uint64_t)bytes[j] * ++total;
-        }
-        assert_int_equal(write_bytes(&client, bytes, sizeof bytes), ERROR_OK);
-    }
-    KIT_WAIT(server.accepted.received_bytes == total, WAIT_MS);
-    assert_true(server.accepted.sum == sum);
-    assert_int_equal(server.accepted.pieces, 500);
-    server.accepted.pause = false;
-    uv_run(kit_loop(), UV_RUN_NOWAIT);
-    uv_close((uv_handle_t *)&idle, NULL);
-    close_client(&client);
-}
-
 /* What was written before finish arrives whole, however much waits, and then a clean end, though
  * the other side has sent something that nobody reads. */
 TEST(test_finish, open_server, close_server) {
     struct end client;
     size_t size_bytes = 12 * BUFFERED_MAX_BYTES; /* beyond what the kernel's buffers take */
     connect_both(&client, "n2");
-    tls_stream_set_reading(client.stream, false);
     uint8_t *bytes = calloc(1, size_bytes);
     assert_int_equal(write_bytes(&server.accepted, bytes, BUFFERED_MAX_BYTES), ERROR_OK);
     assert_int_equal(write_bytes(&client, bytes, size_bytes), ERROR_OK);
@@ -468,7 +443,7 @@ TEST(test_close_with_output, open_server, close_server) {
     struct end client;
     unsigned writes = 0;
     connect_both(&client, "n2");
-    tls_stream_set_reading(server.accepted.stream, false);
+    (void)stop_reading(server.accepted.stream);
     uint8_t *bytes = calloc(1, 64 * 1024);
     while (write_bytes(&client, bytes, 64 * 1024) == ERROR_OK) {
         writes++;

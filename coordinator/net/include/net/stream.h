@@ -68,10 +68,6 @@ void tls_stream_close(struct tls_stream *stream);
  * isn't called any more. */
 void tls_stream_finish(struct tls_stream *stream);
 
-/* Pauses or resumes the calls of on_data. During a pause the kernel's buffers fill, so the other
- * side has to wait, and a close by the other side isn't noticed. */
-void tls_stream_set_reading(struct tls_stream *stream, bool reading);
-
 /* Who is at the other side; NULL before on_ready. */
 const struct tls_peer *tls_stream_peer(const struct tls_stream *stream);
 /* Numeric address and port of the other side. */
