@@ -125,7 +125,7 @@ static void end(struct connection *connection, const struct error *error, bool p
         link->dialing = NULL;
         link_on_attempt_failed(link, error, connection->refused);
     } else if (link->up == NULL) {
-        link->seen.last_error = *error;
+        link->last_error = *error;
     }
 }
 
@@ -257,10 +257,6 @@ void connection_send(struct connection *connection, enum peers_message type,
     if (code != ERROR_OK) {
         peers_complete_later(connection->peers, code, sent, context);
     }
-}
-
-size_t connection_buffered_bytes(const struct connection *connection) {
-    return tls_stream_buffered_bytes(connection->stream);
 }
 
 /* --- HELLO --- */
@@ -515,7 +511,7 @@ static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_b
     case FRAME_PONG:
         if (size_bytes == sizeof connection->ping_number &&
             memcmp(payload, &connection->ping_number, size_bytes) == 0) {
-            connection->link->seen.round_trip_us = (uv_hrtime() - connection->ping_sent_ns) / 1000;
+            connection->link->round_trip_us = (uv_hrtime() - connection->ping_sent_ns) / 1000;
         }
         break;
     case FRAME_RAFT:

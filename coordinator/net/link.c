@@ -16,7 +16,7 @@ _Static_assert(PEERS_HOST_SIZE <= RESOLVER_NAME_SIZE, "the resolver takes each p
 static void begin_attempt(struct link *link);
 
 static void forget_error(struct link *link) {
-    (void)error_set(&link->seen.last_error, ERROR_UNAVAILABLE, "%s",
+    (void)error_set(&link->last_error, ERROR_UNAVAILABLE, "%s",
                     link->dials ? "not connected yet"
                                 : "that node dials, and hasn't got through yet; if it runs, its "
                                   "log says why");
@@ -86,14 +86,14 @@ void link_on_attempt_failed(struct link *link, const struct error *error, bool r
     }
     if (!link->dials && error->code != ERROR_DENIED) {
         /* The examination found no fault in a certificate, so an earlier finding is void. */
-        if (link->seen.last_error.code == ERROR_DENIED) {
+        if (link->last_error.code == ERROR_DENIED) {
             forget_error(link);
         }
         link->is_examined = false;
         link->phase = DIAL_IDLE;
         return;
     }
-    link->seen.last_error = *error;
+    link->last_error = *error;
     /* connection.c logs refusals, so they aren't logged again here. */
     if (!refused &&
         log_limit_allows(&link->dial_log, peers_now_ms(link->peers), error->message, &held_back)) {
@@ -215,31 +215,23 @@ void link_on_up(struct link *link, struct connection *connection, const struct t
     link->up = connection;
     link->phase = DIAL_IDLE;
     uv_timer_stop(&link->timer);
-    link->seen.up = true;
-    link->seen.changed_ms = peers_now_ms(peers);
-    link->seen.round_trip_us = 0;
-    link->seen.connect_count++;
-    link->seen.hello = *hello;
-    link->seen.not_after_ms = tls_stream_peer(stream)->not_after_ms;
-    link->seen.last_error = (struct error){ERROR_OK, ""};
-    TEXT_COPY(link->seen.address, tls_stream_address(stream));
+    link->up_ms = peers_now_ms(peers);
+    link->round_trip_us = 0;
+    link->last_error = (struct error){ERROR_OK, ""};
     memset(&link->dial_log, 0, sizeof link->dial_log);
-    LOG_EVENT(PEER_LINK_UP, LOG_TEXT("peer", link->id), LOG_TEXT("address", link->seen.address),
-              LOG_TEXT("version", link->seen.hello.version));
+    LOG_EVENT(PEER_LINK_UP, LOG_TEXT("peer", link->id),
+              LOG_TEXT("address", tls_stream_address(stream)), LOG_TEXT("version", hello->version));
     if (peers->callbacks.on_link != NULL) {
-        peers->callbacks.on_link(link->numeric_id, true, &link->seen.hello, peers->context);
+        peers->callbacks.on_link(link->numeric_id, true, hello, peers->context);
     }
 }
 
 void link_on_down(struct link *link, const struct error *error) {
     struct peers *peers = link->peers;
-    uint64_t now_ms = peers_now_ms(peers);
-    if (now_ms - link->seen.changed_ms >= LINK_PROVEN_MS) {
+    if (peers_now_ms(peers) - link->up_ms >= LINK_PROVEN_MS) {
         link->backoff_ms = PEERS_BACKOFF_MIN_MS;
     }
-    link->seen.up = false;
-    link->seen.changed_ms = now_ms;
-    link->seen.last_error = *error;
+    link->last_error = *error;
     if (peers->closing) {
         return;
     }

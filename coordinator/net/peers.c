@@ -308,15 +308,9 @@ void peers_ask(struct peers *peers, uint64_t peer) {
     }
 }
 
-bool peers_link(const struct peers *peers, uint64_t peer, struct peers_link *ret_link) {
+uint64_t peers_round_trip_us(const struct peers *peers, uint64_t peer) {
     const struct link *link = peers_find(peers, peer);
-    if (link == NULL) {
-        return false;
-    }
-    *ret_link = link->seen;
-    ret_link->dials = link->dials;
-    ret_link->buffered_bytes = link->up != NULL ? connection_buffered_bytes(link->up) : 0;
-    return true;
+    return link == NULL ? 0 : link->round_trip_us;
 }
 
 void peers_set_identity(struct peers *peers, struct tls_identity *identity) {
@@ -329,7 +323,7 @@ void peers_set_identity(struct peers *peers, struct tls_identity *identity) {
 
 const struct error *peers_link_error(const struct peers *peers, uint64_t peer) {
     const struct link *link = peers_find(peers, peer);
-    return link == NULL || link->seen.up ? NULL : &link->seen.last_error;
+    return link == NULL || link->up != NULL ? NULL : &link->last_error;
 }
 
 void peers_refuse_stream(struct tls_stream *stream, const char *reason) {

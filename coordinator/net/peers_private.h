@@ -50,7 +50,9 @@ struct link {
     struct resolver_lookup lookup;
     size_t address_count, next_address;
     struct sockaddr_storage addresses[RESOLVER_ADDRESSES_MAX];
-    struct peers_link seen; /* what peers_link returns, except `dials` and `buffered_bytes` */
+    uint64_t up_ms;          /* when the link last came up; 0: never */
+    uint64_t round_trip_us;  /* of the last PING; 0: not measured */
+    struct error last_error; /* why the link is down */
     struct log_limit dial_log, refused_log, refusal_log;
 };
 
@@ -115,7 +117,6 @@ bool connection_ended(const struct connection *connection);
 void connection_send(struct connection *connection, enum peers_message type,
                      const uv_buf_t *buffers, size_t buffer_count, size_t size_bytes,
                      peers_sent_callback sent, void *context);
-size_t connection_buffered_bytes(const struct connection *connection);
 /* Ends each connection whose peer's certificate isn't valid under `identity`. */
 void connection_verify_all(struct peers *peers, struct tls_identity *identity);
 void connection_end_of_link(const struct link *link, const char *why);

@@ -181,7 +181,6 @@ enum error_code tls_certificate_read(X509 *certificate, struct tls_peer *ret_pee
         return error_set(error, ERROR_DENIED, "its extendedKeyUsage lacks %s",
                          peer.kind == TLS_KIND_NODE ? "serverAuth or clientAuth" : "clientAuth");
     }
-    peer.not_after_ms = tls_time_ms(X509_get0_notAfter(certificate));
     *ret_peer = peer;
     return ERROR_OK;
 }

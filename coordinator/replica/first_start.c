@@ -108,9 +108,10 @@ static void ignore_message(uint64_t id, enum peers_message type, const uint8_t *
 static uint32_t missing_members(const struct round *round) {
     uint32_t missing = 0;
     for (uint32_t i = 0; i < round->options->peer_count; i++) {
-        struct peers_link link;
-        if (peers_link(round->peers, round->options->peers[i].id, &link)) {
-            bool has_answered = round->is_made ? (round->made >> i & 1) != 0 : link.up;
+        const struct replica_peer *peer = &round->options->peers[i];
+        if (!text_equal(peer->name, round->options->node)) {
+            bool has_answered = round->is_made ? (round->made >> i & 1) != 0
+                                               : peers_link_error(round->peers, peer->id) == NULL;
             missing |= (uint32_t)!has_answered << i;
         }
     }

@@ -63,20 +63,13 @@ static void links_send(struct replica_transport *transport, uint64_t peer, enum 
     peers_send(of_transport(transport)->peers, peer, type, buffers, buffer_count, sent, context);
 }
 
-static bool links_link_is_up(struct replica_transport *transport, uint64_t peer) {
-    struct peers_link link;
-    const struct links *links = of_transport(transport);
-    return links->peers != NULL && peers_link(links->peers, peer, &link) && link.up;
-}
-
 static void links_disconnect(struct replica_transport *transport, uint64_t peer, const char *why) {
     peers_disconnect(of_transport(transport)->peers, peer, why);
 }
 
 static uint64_t links_round_trip_us(struct replica_transport *transport, uint64_t peer) {
-    struct peers_link link;
     const struct links *links = of_transport(transport);
-    return links->peers != NULL && peers_link(links->peers, peer, &link) ? link.round_trip_us : 0;
+    return links->peers == NULL ? 0 : peers_round_trip_us(links->peers, peer);
 }
 
 static const struct error *links_link_error(struct replica_transport *transport, uint64_t peer) {
@@ -126,7 +119,6 @@ enum error_code links_create(const struct replica_options *options,
     links->transport = (struct replica_transport){
         .start = links_start,
         .send = links_send,
-        .link_is_up = links_link_is_up,
         .disconnect = links_disconnect,
         .round_trip_us = links_round_trip_us,
         .link_error = links_link_error,

@@ -95,7 +95,6 @@ void replica_read_status(struct replica *replica, struct replica_status *ret_sta
         status->leader_id = replica_known_leader(replica);
         status->term = raft_current_term(&replica->raft);
         status->last_log_index = raft_last_index(&replica->raft);
-        status->commit_log_index = raft_commit_index(&replica->raft);
         status->applied_log_index = raft_last_applied(&replica->raft);
         status->durable_log_index = durable_log_index(replica);
         status->leads =

@@ -427,12 +427,6 @@ static enum error_code transport_start(struct replica_transport *replica,
     return ERROR_OK;
 }
 
-static bool transport_link_is_up(struct replica_transport *replica, uint64_t peer) {
-    struct sim_transport *transport = (struct sim_transport *)replica;
-    const struct sim_node *other = find(transport->node->sim, peer);
-    return other != NULL && transport->ends[other->place].up;
-}
-
 static void transport_disconnect(struct replica_transport *replica, uint64_t peer,
                                  const char *why) {
     struct sim_transport *transport = (struct sim_transport *)replica;
@@ -478,7 +472,6 @@ enum error_code links_create(const struct replica_options *options,
     transport->replica = (struct replica_transport){
         .start = transport_start,
         .send = transport_send,
-        .link_is_up = transport_link_is_up,
         .disconnect = transport_disconnect,
         .round_trip_us = transport_round_trip_us,
         .ask = transport_ask,

@@ -239,6 +239,7 @@ static void on_link(uint64_t peer, bool up, const struct peer_hello *hello, void
     (up ? node->ups : node->downs)[peer]++;
     if (hello != NULL) {
         assert_int_equal(hello->numeric_id, peer);
+        node->hellos[peer] = *hello;
     }
 }
 

@@ -59,6 +59,7 @@ struct kit_node {
     /* heard, by numeric id of the other */
     bool up[KIT_NODES_MAX + 1];
     unsigned ups[KIT_NODES_MAX + 1], downs[KIT_NODES_MAX + 1];
+    struct peer_hello hellos[KIT_NODES_MAX + 1];
     /* its answer in check_hello; PEERS_REFUSAL_NONE: all are welcome */
     enum peers_refusal refusal;
     unsigned refusals;

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "net/frame.h"
+#include "peers_private.h"
 
 enum { WAIT_MS = 15000 };
 
@@ -36,9 +37,8 @@ static bool all_up(void) {
 
 /* Returns whether the last error of n1's link to n2 contains these words. */
 static bool failed_with(const char *words) {
-    struct peers_link link;
-    assert_true(peers_link(nodes[0].peers, 2, &link));
-    return strstr(link.last_error.message, words) != NULL;
+    const struct error *error = peers_link_error(nodes[0].peers, 2);
+    return error != NULL && strstr(error->message, words) != NULL;
 }
 
 static void start_all_up(unsigned count) {
@@ -69,12 +69,11 @@ static void send_bytes(struct kit_node *node, uint64_t to, enum peers_message ty
 }
 
 TEST(test_mesh, NULL, close_all) {
-    struct peers_link link;
     start_all_up(4);
     for (unsigned i = 0; i < 4; i++) {
         for (unsigned j = 0; j < 4; j++) {
             if (i == j) {
-                assert_false(peers_link(nodes[i].peers, i + 1, &link));
+                assert_null(peers_find(nodes[i].peers, i + 1));
                 continue;
             }
             struct sent sent;
@@ -85,21 +84,17 @@ TEST(test_mesh, NULL, close_all) {
             assert_true(nodes[j].message_sum == kit_sum("note", 4));
             KIT_WAIT(sent.done, WAIT_MS);
             assert_int_equal(sent.code, ERROR_OK);
-            assert_true(peers_link(nodes[i].peers, j + 1, &link));
-            assert_true(link.up);
-            assert_int_equal(link.dials, i < j);
-            assert_int_equal(link.hello.boot, j + 100);
-            assert_string_equal(link.hello.version, "0.3.0");
-            assert_int_equal(link.connect_count, 1);
-            assert_string_equal(link.last_error.message, "");
-            assert_true(link.not_after_ms > 0);
+            assert_null(peers_link_error(nodes[i].peers, j + 1));
+            assert_int_equal(peers_find(nodes[i].peers, j + 1)->dials, i < j);
+            assert_int_equal(nodes[i].hellos[j + 1].boot, j + 100);
+            assert_string_equal(nodes[i].hellos[j + 1].version, "0.3.0");
+            assert_int_equal(nodes[i].ups[j + 1], 1);
         }
     }
 }
 
 TEST(test_no_link, NULL, close_all) {
     struct sent sent;
-    struct peers_link link;
     start(2, NULL);
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_RAFT, "x", 1, &sent);
     KIT_WAIT(sent.done, WAIT_MS);
@@ -107,9 +102,8 @@ TEST(test_no_link, NULL, close_all) {
     send_bytes(&nodes[0], 77, PEERS_MESSAGE_RAFT, "x", 1, &sent);
     KIT_WAIT(sent.done, WAIT_MS);
     assert_int_equal(sent.code, ERROR_UNAVAILABLE);
-    assert_true(peers_link(nodes[0].peers, 2, &link));
-    assert_false(link.up);
-    assert_string_not_equal(link.last_error.message, "");
+    assert_non_null(peers_link_error(nodes[0].peers, 2));
+    assert_string_not_equal(peers_link_error(nodes[0].peers, 2)->message, "");
 }
 
 TEST(test_big_messages, NULL, close_all) {
@@ -173,6 +167,12 @@ TEST(test_many_buffers, NULL, close_all) {
 
 /* --- output that waits --- */
 
+static void add_buffered_bytes(uv_handle_t *handle, void *total_bytes) {
+    if (handle->type == UV_TCP) {
+        *(size_t *)total_bytes += uv_stream_get_write_queue_size((uv_stream_t *)handle);
+    }
+}
+
 TEST(test_full_output, NULL, close_all) {
     enum { SENDS = 64, SEND_BYTES = 1024 * 1024 };
     struct sent sent[SENDS];
@@ -185,10 +185,10 @@ TEST(test_full_output, NULL, close_all) {
     for (unsigned i = 0; i < SENDS; i++) {
         send_bytes(&nodes[0], 2, PEERS_MESSAGE_RAFT, bytes, SEND_BYTES, &sent[i]);
     }
-    struct peers_link link;
-    assert_true(peers_link(nodes[0].peers, 2, &link));
-    assert_true(link.buffered_bytes > PEERS_BUFFERED_MAX_BYTES / 2);
-    assert_true(link.buffered_bytes <= PEERS_BUFFERED_MAX_BYTES + SEND_BYTES);
+    size_t buffered_bytes = 0;
+    uv_walk(kit_loop(), add_buffered_bytes, &buffered_bytes);
+    assert_true(buffered_bytes > PEERS_BUFFERED_MAX_BYTES / 2);
+    assert_true(buffered_bytes <= PEERS_BUFFERED_MAX_BYTES + SEND_BYTES);
     /* Of three reports behind all this only the newest goes. */
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_REPORT, "1", 1, &reports[0]);
     send_bytes(&nodes[0], 2, PEERS_MESSAGE_REPORT, "22", 2, &reports[1]);
@@ -320,7 +320,6 @@ static void expect_never_up(void) {
 }
 
 TEST(test_acceptor_refuses, NULL, close_all) {
-    struct peers_link link;
     start(2, NULL);
     nodes[1].refusal = PEERS_REFUSAL_STORAGE;
     kit_start_nodes(nodes, 2);
@@ -328,10 +327,9 @@ TEST(test_acceptor_refuses, NULL, close_all) {
     assert_int_equal(nodes[0].refused, PEERS_REFUSAL_STORAGE);
     assert_string_equal(nodes[0].refused_reason, "'n1' has boot 100");
     expect_never_up();
-    assert_true(peers_link(nodes[0].peers, 2, &link));
-    assert_string_equal(link.last_error.message, "it refuses us: 'n1' has boot 100");
-    assert_true(peers_link(nodes[1].peers, 1, &link));
-    assert_string_equal(link.last_error.message, "'n1' has boot 100");
+    assert_string_equal(peers_link_error(nodes[0].peers, 2)->message,
+                        "it refuses us: 'n1' has boot 100");
+    assert_string_equal(peers_link_error(nodes[1].peers, 1)->message, "'n1' has boot 100");
     /* Asked again, but not in a hot loop; and let in once it is welcome. */
     uint64_t before = uv_hrtime();
     nodes[1].refusal = PEERS_REFUSAL_NONE;
@@ -436,12 +434,10 @@ TEST(test_revoked_while_up, NULL, close_all) {
 }
 
 TEST(test_disconnect, NULL, close_all) {
-    struct peers_link link;
     start_all_up(2);
     peers_disconnect(nodes[1].peers, 1, "for a reason");
     assert_int_equal(nodes[1].downs[1], 1);
-    assert_true(peers_link(nodes[1].peers, 1, &link));
-    assert_string_equal(link.last_error.message, "for a reason");
+    assert_string_equal(peers_link_error(nodes[1].peers, 1)->message, "for a reason");
     peers_disconnect(nodes[1].peers, 1, "again"); /* it is down */
     peers_disconnect(nodes[1].peers, 99, "nobody");
     assert_int_equal(nodes[1].downs[1], 1);
@@ -449,9 +445,7 @@ TEST(test_disconnect, NULL, close_all) {
 }
 
 static bool has_round_trip(void) {
-    struct peers_link link;
-    return peers_link(nodes[0].peers, 2, &link) && link.round_trip_us > 0 &&
-           peers_link(nodes[1].peers, 1, &link) && link.round_trip_us > 0;
+    return peers_round_trip_us(nodes[0].peers, 2) > 0 && peers_round_trip_us(nodes[1].peers, 1) > 0;
 }
 
 TEST(test_heartbeat, NULL, close_all) {

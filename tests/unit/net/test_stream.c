@@ -174,7 +174,6 @@ TEST(test_good, open_server, close_server) {
     assert_string_equal(server.accepted.peer.name, "n2");
     assert_string_equal(server.accepted.peer.cluster, "alpha");
     assert_int_equal(server.accepted.peer.kind, TLS_KIND_NODE);
-    assert_true(server.accepted.peer.not_after_ms > 0);
     server.accepted.echo = true;
     assert_int_equal(write_bytes(&client, "hello", 5), ERROR_OK);
     KIT_WAIT(client.received_bytes == 5, WAIT_MS);

@@ -281,10 +281,10 @@ void group_wait(struct group *group, bool (*condition)(struct group *group, void
             if (node->replica != NULL) {
                 replica_read_status(node->replica, &status);
             }
-            print_error("%s: %s, role %d, term %lu, log %lu/%lu/%lu, index %lu, %s\n", node->name,
+            print_error("%s: %s, role %d, term %lu, log %lu/%lu, index %lu, %s\n", node->name,
                         node->replica == NULL ? "stopped" : "runs", (int)status.role, status.term,
-                        status.applied_log_index, status.commit_log_index, status.last_log_index,
-                        status.applied_index, node->failed ? node->failure.message : "healthy");
+                        status.applied_log_index, status.last_log_index, status.applied_index,
+                        node->failed ? node->failure.message : "healthy");
             if (node->replica != NULL) {
                 const struct replica *replica = node->replica;
                 print_error(

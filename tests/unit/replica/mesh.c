@@ -226,16 +226,6 @@ static void endpoint_send(struct replica_transport *transport, uint64_t peer,
     uv_idle_start(&mesh->idle, on_idle);
 }
 
-static bool endpoint_link_is_up(struct replica_transport *transport, uint64_t peer) {
-    struct endpoint *endpoint = of_transport(transport);
-    for (uint32_t i = 0; i < ENDPOINT_MAX; i++) {
-        if (endpoint->up[i] != NULL && endpoint->up[i]->id == peer) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void endpoint_disconnect(struct replica_transport *transport, uint64_t peer,
                                 const char *why) {
     struct endpoint *endpoint = of_transport(transport);
@@ -272,7 +262,6 @@ struct replica_transport *mesh_endpoint(struct mesh *mesh, uint64_t id, const ch
     endpoint->transport = (struct replica_transport){
         .start = endpoint_start,
         .send = endpoint_send,
-        .link_is_up = endpoint_link_is_up,
         .disconnect = endpoint_disconnect,
         .round_trip_us = endpoint_round_trip_us,
         .close = endpoint_close,

@@ -175,21 +175,9 @@ void peers_ask(struct peers *peers, uint64_t peer);
  * takes, and whose link ends, or 0 for a free place, which must exist. */
 void peers_put(struct peers *peers, uint64_t old, const struct peers_peer *peer);
 
-struct peers_link {
-    bool up;
-    bool dials;              /* this node is the one that dials */
-    uint64_t changed_ms;     /* boottime of the last change up/down; 0: never */
-    uint64_t round_trip_us;  /* of the last PING; 0: not measured */
-    size_t buffered_bytes;   /* output that waits */
-    uint64_t connect_count;  /* times that it came up */
-    int64_t not_after_ms;    /* the peer's certificate, wall clock; 0: never seen */
-    struct peer_hello hello; /* of the last time that it was up */
-    char address[TLS_STREAM_ADDRESS_SIZE];
-    struct error last_error; /* why it is down; ERROR_OK and "" when up */
-};
-
-/* False: no such peer. */
-bool peers_link(const struct peers *peers, uint64_t peer, struct peers_link *ret_link);
+/* Returns how long the last PING on the link took, or 0 if none was measured since the link came
+ * up, or if there is no such peer. */
+uint64_t peers_round_trip_us(const struct peers *peers, uint64_t peer);
 
 /* Returns why the link is down, or NULL if it is up or there is no such peer. The code is
  * ERROR_DENIED or ERROR_REFUSED if one side has refused the other. The error stays in its place as

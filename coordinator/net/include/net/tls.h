@@ -44,7 +44,6 @@ struct tls_peer {
     /* The owners whose services an operator may act on, such as "platform,web". An empty text
      * allows all services. */
     char owners[TLS_OWNERS_SIZE];
-    int64_t not_after_ms; /* wall clock */
 };
 
 /* Loads and checks the identity in `directory`: every file readable, the key private to its owner

@@ -231,7 +231,7 @@ struct replica_status {
     uint64_t id, term, leader_id; /* leader_id 0: not known */
     uint64_t boot;
     uint8_t storage[16];
-    uint64_t last_log_index, commit_log_index, applied_log_index;
+    uint64_t last_log_index, applied_log_index;
     uint64_t durable_log_index; /* on this node's disk; an entry may be applied before it is */
     uint64_t applied_index;     /* core's */
     uint64_t quorum_contact_ms; /* CLOCK_BOOTTIME; leader: when a majority last answered; others:

@@ -25,7 +25,6 @@ struct replica_transport {
     void (*send)(struct replica_transport *transport, uint64_t peer, enum peers_message type,
                  const uv_buf_t *buffers, size_t buffer_count, peers_sent_callback sent,
                  void *context);
-    bool (*link_is_up)(struct replica_transport *transport, uint64_t peer);
     /* Ends a link that is up; from the loop, a new one begins with a HELLO. */
     void (*disconnect)(struct replica_transport *transport, uint64_t peer, const char *why);
     /* Of a link that is up; 0: not measured. */
