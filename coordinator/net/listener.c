@@ -9,7 +9,7 @@
 #include "net/resolver.h"
 #include "stream_private.h"
 
-enum { BACKLOG = 128, UNAUTHENTICATED_DEFAULT = 64, CONNECTIONS_DEFAULT = 1024 };
+enum { BACKLOG = 128, UNAUTHENTICATED_DEFAULT = 64 };
 
 struct tls_listener {
     uv_tcp_t tcp;
@@ -123,7 +123,7 @@ enum error_code tls_listener_create(uv_loop_t *loop, struct tls_identity *identi
                                     const struct tls_listener_options *options,
                                     struct tls_listener **ret_listener, struct error *error) {
     struct sockaddr_storage address;
-    assert(options->on_stream != NULL);
+    assert(options->on_stream != NULL && options->max_connections > 0);
     if (!resolver_parse_numeric(options->host, options->port, &address)) {
         return error_set(error, ERROR_INVALID,
                          "can't listen on '%s': write an IP address, not a name", options->host);
@@ -140,9 +140,6 @@ enum error_code tls_listener_create(uv_loop_t *loop, struct tls_identity *identi
     listener->identity = tls_identity_ref(identity);
     if (options->max_unauthenticated == 0) {
         listener->options.max_unauthenticated = UNAUTHENTICATED_DEFAULT;
-    }
-    if (options->max_connections == 0) {
-        listener->options.max_connections = CONNECTIONS_DEFAULT;
     }
     int length = sizeof address;
     int rv = uv_tcp_bind(&listener->tcp, (struct sockaddr *)&address, 0);

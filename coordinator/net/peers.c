@@ -142,8 +142,8 @@ static enum error_code check_options(const struct peers_options *options, struct
                          "in '%s'",
                          self->name, self->cluster, options->id, options->cluster);
     }
-    if (options->numeric_id == 0 || options->snapshot_max_bytes > FRAME_SNAPSHOT_MAX_BYTES) {
-        return error_set(error, ERROR_INVALID, "numeric id or limit of snapshots out of range");
+    if (options->numeric_id == 0) {
+        return error_set(error, ERROR_INVALID, "numeric id out of range");
     }
     if (options->peer_count > PEERS_MAX + 1) {
         return error_set(error, ERROR_LIMIT, "%zu nodes, the limit is %d", options->peer_count,
@@ -211,10 +211,6 @@ enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
     /* With a thread for each link, a name lookup that hangs delays no other link. */
     peers->resolver =
         resolver_create(loop, clock, &(struct resolver_options){.thread_count = PEERS_MAX});
-    if (peers->resolver == NULL) {
-        free(peers);
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the resolver");
-    }
     peers->open_parts++;
     peers->loop = loop;
     peers->clock = clock;
@@ -223,8 +219,6 @@ enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
     TEXT_COPY(peers->cluster, options->cluster);
     peers->numeric_id = options->numeric_id;
     peers->identity = tls_identity_ref(options->identity);
-    peers->snapshot_max_bytes =
-        options->snapshot_max_bytes != 0 ? options->snapshot_max_bytes : FRAME_SNAPSHOT_MAX_BYTES;
     peers->callbacks = options->callbacks;
     peers->context = options->context;
     STAILQ_INIT(&peers->completions);
@@ -265,15 +259,13 @@ void peers_send(struct peers *peers, uint64_t peer, enum peers_message type,
                 void *context) {
     struct link *link = peers_find(peers, peer);
     size_t size_bytes = 0;
-    size_t limit_bytes = type == PEERS_MESSAGE_SNAPSHOT ? peers->snapshot_max_bytes
-                                                        : frame_max_bytes((enum frame_type)type);
     assert(type >= PEERS_MESSAGE_RAFT && type <= PEERS_MESSAGE_ADDRESSES);
     for (size_t i = 0; i < buffer_count; i++) {
         size_bytes += buffers[i].len;
     }
     if (peers->closing) {
         peers_complete_later(peers, ERROR_CANCELLED, sent, context);
-    } else if (size_bytes > limit_bytes) {
+    } else if (size_bytes > frame_max_bytes((enum frame_type)type)) {
         peers_complete_later(peers, ERROR_LIMIT, sent, context);
     } else if (link == NULL || link->up == NULL) {
         peers_complete_later(peers, ERROR_UNAVAILABLE, sent, context);

@@ -64,7 +64,6 @@ struct peers {
     uint64_t numeric_id;
     char cluster[TLS_NAME_SIZE];
     struct tls_identity *identity;
-    uint32_t snapshot_max_bytes;
     struct peers_callbacks callbacks;
     void *context;
     struct tls_listener *listener;

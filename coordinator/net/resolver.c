@@ -40,7 +40,6 @@ struct pool {
     bool closing;
     uv_async_t *async; /* the resolver's handle; must not be used once `closing` is set */
     resolver_function resolve;
-    void *resolve_context;
 };
 
 struct resolver {
@@ -60,9 +59,8 @@ static void free_jobs(struct job_list *list) {
     }
 }
 
-static int system_resolve(void *context, const char *host, struct sockaddr_storage *addresses,
-                          size_t max, size_t *ret_count) {
-    (void)context;
+static int system_resolve(const char *host, struct sockaddr_storage *addresses, size_t max,
+                          size_t *ret_count) {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
     struct addrinfo *list = NULL;
     int rc = getaddrinfo(host, NULL, &hints, &list);
@@ -100,8 +98,7 @@ static void run_job(struct pool *pool, struct resolver_job *job) {
     job->running = true;
     pthread_mutex_unlock(&pool->mutex);
     size_t count = 0;
-    int status = pool->resolve(pool->resolve_context, job->name, job->addresses,
-                               RESOLVER_ADDRESSES_MAX, &count);
+    int status = pool->resolve(job->name, job->addresses, RESOLVER_ADDRESSES_MAX, &count);
     assert(count <= RESOLVER_ADDRESSES_MAX);
     pthread_mutex_lock(&pool->mutex);
     TAILQ_REMOVE(&pool->running, job, in_pool);
@@ -201,10 +198,9 @@ static void on_async(uv_async_t *async) {
 struct resolver *resolver_create(uv_loop_t *loop, const struct clock *clock,
                                  const struct resolver_options *options) {
     struct resolver *resolver = allocate_zeroed(sizeof *resolver);
-    if (uv_async_init(loop, &resolver->async, on_async) != 0) {
-        free(resolver);
-        return NULL;
-    }
+    /* This needs no descriptor, because all such handles share the one of the loop. */
+    int rc = uv_async_init(loop, &resolver->async, on_async);
+    assert(rc == 0);
     struct pool *pool = allocate_zeroed(sizeof *pool);
     TAILQ_INIT(&pool->queued);
     TAILQ_INIT(&pool->running);
@@ -214,7 +210,6 @@ struct resolver *resolver_create(uv_loop_t *loop, const struct clock *clock,
     pool->wanted_count = options->thread_count;
     pool->async = &resolver->async;
     pool->resolve = options->resolve == NULL ? system_resolve : options->resolve;
-    pool->resolve_context = options->resolve_context;
     resolver->async.data = resolver;
     resolver->clock = clock;
     resolver->thread_count = options->thread_count;

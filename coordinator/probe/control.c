@@ -91,8 +91,7 @@ enum error_code probe_control_create(uv_loop_t *loop, const struct clock *clock,
     struct probe_engine_options engine_options = {.applied_index = no_index,
                                                   .on_result = on_result,
                                                   .context = control,
-                                                  .resolve = options->resolve,
-                                                  .resolve_context = options->resolve_context};
+                                                  .resolve = options->resolve};
     enum error_code code =
         probe_engine_create(loop, clock, entropy, &engine_options, &control->engine, error);
     if (code != ERROR_OK) {

@@ -83,15 +83,8 @@ enum error_code probe_engine_create(uv_loop_t *loop, const struct clock *clock,
     if (engine->options.stall_ms == 0) {
         engine->options.stall_ms = PROBE_STALL_MS;
     }
-    struct resolver_options names = {.resolve = options->resolve,
-                                     .resolve_context = options->resolve_context,
-                                     .thread_count = LOOKUPS_AT_ONCE};
+    struct resolver_options names = {.resolve = options->resolve, .thread_count = LOOKUPS_AT_ONCE};
     engine->resolver = resolver_create(loop, clock, &names);
-    if (engine->resolver == NULL) {
-        free(engine);
-        curl_global_cleanup();
-        return error_set(error, ERROR_NO_MEMORY, "probe: no resolver");
-    }
     probe_engine_hold(engine);
     (void)signal(SIGPIPE, SIG_IGN);
     (void)uv_timer_init(loop, &engine->watch);

@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "../support/frame_sets.h"
 #include "base/buffer.h"
 #include "fuzz.h"
 #include "net/frame.h"

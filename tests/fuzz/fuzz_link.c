@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "../support/frame_sets.h"
 #include "base/text.h"
 #include "fuzz.h"
 #include "net/frame.h"
@@ -73,7 +74,6 @@ static struct peers *make_peers(uv_loop_t *loop) {
         .listen_host = "127.0.0.1",
         .peers = others,
         .peer_count = ARRAY_LENGTH(others),
-        .snapshot_max_bytes = 65536,
         .callbacks = {.check_hello = check_hello,
                       .on_refused = on_refused,
                       .on_link = on_link,

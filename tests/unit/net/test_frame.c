@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "../../support/frame_sets.h"
 #include "net/frame.h"
 
 enum { SEEN_MAX = 64, PIECE_RUNS = 200 };

@@ -7,6 +7,7 @@
 
 #include <openssl/ssl.h>
 
+#include "../../support/frame_sets.h"
 #include "base/text.h"
 #include "hello.h"
 #include "net/frame.h"

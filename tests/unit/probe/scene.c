@@ -214,9 +214,8 @@ static void put_address(const char *text, struct sockaddr_storage *addresses, si
     }
 }
 
-int names_resolve(void *context, const char *host, struct sockaddr_storage *addresses, size_t max,
+int names_resolve(const char *host, struct sockaddr_storage *addresses, size_t max,
                   size_t *ret_count) {
-    (void)context;
     (void)max;
     int status = 0;
     size_t count = 0;

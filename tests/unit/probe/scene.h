@@ -80,7 +80,7 @@ void scene_fail_late(const char *condition, const char *file, int line);
 /* The resolver: "good*.test" is 127.0.0.1; "both*.test" is ::1, then 127.0.0.1; "move*.test" is
  * what names_move says; "missing*" has no address; "broken*" is a failure of our own; "hang*"
  * returns only after names_release. Counts lookups. */
-int names_resolve(void *context, const char *host, struct sockaddr_storage *addresses, size_t max,
+int names_resolve(const char *host, struct sockaddr_storage *addresses, size_t max,
                   size_t *ret_count);
 void names_reset(void);
 void names_move(const char *address);

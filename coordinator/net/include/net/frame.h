@@ -61,15 +61,6 @@ enum frame_type {
 };
 
 #define FRAME_SET(type) (UINT64_C(1) << (type))
-/* Types of the two ports, for frame_parser_init. */
-#define FRAME_SET_PEER                                                                             \
-    (FRAME_SET(FRAME_HELLO) | FRAME_SET(FRAME_HELLO_OK) | FRAME_SET(FRAME_READY) |                 \
-     FRAME_SET(FRAME_REFUSED) | FRAME_SET(FRAME_PING) | FRAME_SET(FRAME_PONG) |                    \
-     FRAME_SET(FRAME_RAFT) | FRAME_SET(FRAME_SNAPSHOT) | FRAME_SET(FRAME_REPORT) |                 \
-     FRAME_SET(FRAME_NOTE) | FRAME_SET(FRAME_LEASE) | FRAME_SET(FRAME_PASSED) |                    \
-     FRAME_SET(FRAME_ANSWERED) | FRAME_SET(FRAME_INCIDENTS) | FRAME_SET(FRAME_AUDIT) |             \
-     FRAME_SET(FRAME_STATE) | FRAME_SET(FRAME_ADDRESSES) | FRAME_SET(FRAME_CLAIM))
-#define FRAME_SET_API (FRAME_SET(FRAME_REQUEST) | FRAME_SET(FRAME_RESPONSE))
 
 struct frame_parser {
     uint64_t types;

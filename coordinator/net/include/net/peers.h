@@ -136,7 +136,6 @@ struct peers_options {
     uint16_t listen_port;           /* 0: the kernel chooses */
     const struct peers_peer *peers; /* without this node, or with it: it is skipped */
     size_t peer_count;
-    uint32_t snapshot_max_bytes; /* 0: FRAME_SNAPSHOT_MAX_BYTES, which is also the most */
     struct peers_callbacks callbacks;
     void *context;
 };

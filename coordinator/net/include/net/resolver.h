@@ -29,13 +29,12 @@ struct resolver_job;
 
 /* Runs on a thread of the resolver and may block, also past the resolver's end. Fills at most `max`
  * addresses, with port 0. Returns 0 or an EAI_ code. */
-typedef int (*resolver_function)(void *context, const char *host,
-                                 struct sockaddr_storage *addresses, size_t max, size_t *ret_count);
+typedef int (*resolver_function)(const char *host, struct sockaddr_storage *addresses, size_t max,
+                                 size_t *ret_count);
 
 struct resolver_options {
     resolver_function resolve; /* NULL: getaddrinfo(3) */
-    void *resolve_context;
-    uint32_t thread_count; /* lookups at once; a thread starts when a lookup needs it */
+    uint32_t thread_count;     /* lookups at once; a thread starts when a lookup needs it */
 };
 
 struct resolver_wait {
@@ -58,7 +57,7 @@ struct resolver_host {
     struct resolver_job *job; /* NULL: no lookup under way */
 };
 
-/* Returns NULL if libuv lacks memory or a file descriptor. */
+/* Never fails. */
 struct resolver *resolver_create(uv_loop_t *loop, const struct clock *clock,
                                  const struct resolver_options *options);
 /* Frees the resolver, then calls on_closed from the loop. Release all hosts first, and don't call

@@ -84,7 +84,7 @@ struct tls_listener_options {
     /* The most connections that haven't authenticated yet. Beyond that, the oldest is closed. 0
      * means 64. */
     unsigned max_unauthenticated;
-    /* Connections at once in all; more are closed at once. 0: 1024 */
+    /* Connections at once in all; more are closed at once. */
     unsigned max_connections;
     size_t max_buffered_bytes; /* of each stream, see tls_stream_write */
     /* A stream with a verified other side. Must call tls_stream_attach or tls_stream_close. */

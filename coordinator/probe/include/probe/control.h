@@ -28,7 +28,6 @@ struct probe_control_options {
     void *context;
     uint32_t interval_ms, timeout_ms; /* 0: PROBE_CONTROL_INTERVAL_MS, PROBE_CONTROL_TIMEOUT_MS */
     resolver_function resolve;        /* NULL: getaddrinfo(3) */
-    void *resolve_context;
 };
 
 struct probe_control;

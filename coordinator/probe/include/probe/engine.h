@@ -108,7 +108,6 @@ struct probe_engine_options {
     uint32_t stall_ms;          /* 0: PROBE_STALL_MS */
     const char *secrets;        /* the directory, for `headers`; NULL: none */
     resolver_function resolve;  /* NULL: getaddrinfo(3) */
-    void *resolve_context;
 };
 
 struct probe_engine;
