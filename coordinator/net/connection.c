@@ -514,23 +514,12 @@ static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_b
             connection->link->round_trip_us = (uv_hrtime() - connection->ping_sent_ns) / 1000;
         }
         break;
-    case FRAME_RAFT:
-    case FRAME_SNAPSHOT:
-    case FRAME_REPORT:
-    case FRAME_NOTE:
-    case FRAME_LEASE:
-    case FRAME_PASSED:
-    case FRAME_ANSWERED:
-    case FRAME_INCIDENTS:
-    case FRAME_ADDRESSES:
-    case FRAME_AUDIT:
-    case FRAME_STATE:
-        peers->callbacks.on_message(connection->link->numeric_id, (enum peers_message)type, payload,
-                                    size_bytes, peers->context);
-        break;
-    case FRAME_REQUEST:
-    case FRAME_RESPONSE:
-        assert(!"the parser lets no such frame through");
+    default: /* one of enum peers_message */
+        assert((TYPES_UP & FRAME_SET(type)) != 0);
+        if (peers->callbacks.on_message != NULL) {
+            peers->callbacks.on_message(connection->link->numeric_id, (enum peers_message)type,
+                                        payload, size_bytes, peers->context);
+        }
     }
     return connection->state != CONNECTION_ENDED;
 }

@@ -134,7 +134,6 @@ static enum error_code check_peer(const struct peers_options *options, size_t at
 
 static enum error_code check_options(const struct peers_options *options, struct error *error) {
     const struct tls_peer *self = tls_identity_self(options->identity);
-    assert(options->callbacks.on_message != NULL);
     if (self->kind != TLS_KIND_NODE || !text_equal(self->name, options->id) ||
         !text_equal(self->cluster, options->cluster)) {
         return error_set(error, ERROR_INVALID,

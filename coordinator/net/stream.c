@@ -271,15 +271,11 @@ static void set_user_timeout(struct tls_stream *stream) {
 
 static void format_address(const struct sockaddr *address, char to[TLS_STREAM_ADDRESS_SIZE]) {
     char host[INET6_ADDRSTRLEN] = "?";
-    if (address->sa_family == AF_INET6) {
-        const struct sockaddr_in6 *in6 = (const struct sockaddr_in6 *)address;
-        (void)uv_ip6_name(in6, host, sizeof host);
-        (void)snprintf(to, TLS_STREAM_ADDRESS_SIZE, "[%s]:%u", host, ntohs(in6->sin6_port));
-    } else {
-        const struct sockaddr_in *in = (const struct sockaddr_in *)address;
-        (void)uv_ip4_name(in, host, sizeof host);
-        (void)snprintf(to, TLS_STREAM_ADDRESS_SIZE, "%s:%u", host, ntohs(in->sin_port));
-    }
+    /* The port lies at the same place in both families' addresses. */
+    unsigned port = ntohs(((const struct sockaddr_in *)address)->sin_port);
+    (void)uv_ip_name(address, host, sizeof host);
+    (void)snprintf(to, TLS_STREAM_ADDRESS_SIZE,
+                   address->sa_family == AF_INET6 ? "[%s]:%u" : "%s:%u", host, port);
 }
 
 static void begin_handshake(struct tls_stream *stream) {

@@ -218,13 +218,8 @@ static bool choose_connection(const struct probe_check *check) {
 
 static bool append_address(struct buffer *text, const struct sockaddr_storage *address) {
     char digits[INET6_ADDRSTRLEN];
-    if (address->ss_family == AF_INET6) {
-        const struct sockaddr_in6 *v6 = (const struct sockaddr_in6 *)address;
-        return uv_ip6_name(v6, digits, sizeof digits) == 0 &&
-               buffer_append_format(text, "[%s]", digits);
-    }
-    const struct sockaddr_in *v4 = (const struct sockaddr_in *)address;
-    return uv_ip4_name(v4, digits, sizeof digits) == 0 && buffer_append_text(text, digits);
+    return uv_ip_name((const struct sockaddr *)address, digits, sizeof digits) == 0 &&
+           buffer_append_format(text, address->ss_family == AF_INET6 ? "[%s]" : "%s", digits);
 }
 
 /* Hashes a set of addresses. Their order doesn't change the result. */

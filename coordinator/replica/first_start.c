@@ -94,15 +94,6 @@ static void on_refused(uint64_t id, enum peers_refusal refusal, const char *reas
     }
 }
 
-static void ignore_message(uint64_t id, enum peers_message type, const uint8_t *payload,
-                           size_t size_bytes, void *context) {
-    (void)id;
-    (void)type;
-    (void)payload;
-    (void)size_bytes;
-    (void)context;
-}
-
 /* Returns the members that have yet to answer, as bits. In round 1, an answer counts only while its
  * link is up, because the peer may have run since the link broke. */
 static uint32_t missing_members(const struct round *round) {
@@ -175,10 +166,8 @@ static void on_signal(uv_signal_t *signal, int number) {
 }
 
 static enum error_code open_links(struct round *round, struct error *error) {
-    static const struct peers_callbacks callbacks = {.fill_hello = fill_hello,
-                                                     .check_hello = check_hello,
-                                                     .on_refused = on_refused,
-                                                     .on_message = ignore_message};
+    static const struct peers_callbacks callbacks = {
+        .fill_hello = fill_hello, .check_hello = check_hello, .on_refused = on_refused};
     uint64_t digest = 0;
     for (uint32_t i = 0; i < round->options->peer_count; i++) {
         digest ^= round->options->peers[i].id; /* the ids are hashes of the names */

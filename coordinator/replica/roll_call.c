@@ -57,18 +57,10 @@ static enum peers_refusal check_hello(const struct peer_hello *hello, struct err
     return PEERS_REFUSAL_OTHER;
 }
 
-/* check_hello refuses every connection, so no message ever arrives. */
-static void ignore_message(uint64_t id, enum peers_message type, const uint8_t *payload,
-                           size_t size_bytes, void *context) {
-    (void)id, (void)type, (void)payload, (void)size_bytes, (void)context;
-}
-
 enum error_code recovery_call_roll(const struct replica_options *options, char ret_name[NAME_SIZE],
                                    struct error *error) {
-    static const struct peers_callbacks callbacks = {.fill_hello = fill_hello,
-                                                     .check_hello = check_hello,
-                                                     .on_claim = on_claim,
-                                                     .on_message = ignore_message};
+    static const struct peers_callbacks callbacks = {
+        .fill_hello = fill_hello, .check_hello = check_hello, .on_claim = on_claim};
     struct roll_call call = {.options = options};
     enum error_code code = links_create_peers(options, &callbacks, &call, &call.peers, error);
     if (code == ERROR_OK) {

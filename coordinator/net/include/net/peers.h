@@ -110,7 +110,8 @@ struct peers_callbacks {
     /* Called when a link comes up (with the peer's HELLO) or goes down (`hello` is NULL). A FIN
      * or RST is reported at once. For each peer the calls alternate, beginning with up. */
     void (*on_link)(uint64_t peer, bool up, const struct peer_hello *hello, void *context);
-    /* A message, within the limits of its type; the payload is valid during the call only. */
+    /* A message, within the limits of its type; the payload is valid during the call only. If this
+     * member is NULL, messages are dropped. */
     void (*on_message)(uint64_t peer, enum peers_message type, const uint8_t *payload,
                        size_t size_bytes, void *context);
     /* The next two serve peers_ask, on both sides. Each may be NULL. `node` need not be a peer.
