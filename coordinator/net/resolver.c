@@ -381,15 +381,6 @@ void resolver_tick(struct resolver *resolver, uint64_t now_ms) {
     pthread_mutex_unlock(&pool->mutex);
 }
 
-void resolver_stats(struct resolver *resolver, uint32_t *ret_thread_count,
-                    uint32_t *ret_queue_count) {
-    struct pool *pool = resolver->pool;
-    pthread_mutex_lock(&pool->mutex);
-    *ret_thread_count = pool->thread_count;
-    *ret_queue_count = pool->queued_count;
-    pthread_mutex_unlock(&pool->mutex);
-}
-
 void resolver_lookup_cancel(struct resolver_lookup *lookup) {
     if (lookup->host != NULL) {
         resolver_wait_cancel(&lookup->wait);

@@ -72,13 +72,6 @@ static void stop(struct probe_check *check) {
     resolver_wait_cancel(&check->wait);
 }
 
-static void leave_flight(struct probe_check *check) {
-    assert(check->phase != PROBE_IDLE);
-    check->phase = PROBE_IDLE;
-    assert(check->engine->in_flight_count > 0);
-    check->engine->in_flight_count--;
-}
-
 static void on_timer_closed(uv_handle_t *handle) {
     struct probe_check *check = handle->data;
     struct probe_engine *engine = check->engine;
@@ -88,9 +81,6 @@ static void on_timer_closed(uv_handle_t *handle) {
 
 void probe_check_close(struct probe_check *check) {
     stop(check);
-    if (check->phase != PROBE_IDLE) {
-        leave_flight(check);
-    }
     probe_http_close(check);
     if (check->host != NULL) {
         resolver_host_release(check->host);
@@ -106,7 +96,6 @@ static void arm(struct probe_check *check, uint64_t delay_ms) {
     uv_update_time(check->engine->loop);
     int rc = uv_timer_start(&check->timer, on_timer, delay_ms, 0);
     assert(rc == 0);
-    (void)rc;
 }
 
 /* Draws the start of the next probe, by the loop's clock: one interval after the last start, give
@@ -169,8 +158,6 @@ static void begin(struct probe_check *check, uint64_t now_ms) {
     check->is_void = false;
     check->last_look = false;
     check->phase = PROBE_RESOLVING;
-    engine->in_flight_count++;
-    engine->probe_count++;
     arm(check, check->target.timeout_ms);
     check->start_loop_ms = uv_now(engine->loop);
     enum probe_result_code files =
@@ -216,7 +203,6 @@ static void on_timer(uv_timer_t *timer) {
 void probe_check_start(struct probe_check *check) {
     int rc = uv_timer_init(check->engine->loop, &check->timer);
     assert(rc == 0);
-    (void)rc;
     check->timer.data = check;
     check->started = true;
     probe_engine_hold(check->engine);
@@ -233,7 +219,8 @@ void probe_check_spread(struct probe_check *check) {
 void probe_check_finish(struct probe_check *check, enum probe_result_code code,
                         uint32_t http_status) {
     uint64_t now_ms = probe_engine_watch(check->engine);
-    leave_flight(check);
+    assert(check->phase != PROBE_IDLE);
+    check->phase = PROBE_IDLE;
     if (check->target.query.text[0] != '\0') {
         code = prometheus_code(code, http_status);
     }

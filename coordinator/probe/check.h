@@ -29,13 +29,10 @@ struct probe_engine {
     struct probe_group *groups; /* sorted by service, region */
     size_t group_count;
     SLIST_HEAD(, probe_shard) shards;
-    uint32_t shard_count;
     struct resolver *resolver;
     uv_timer_t watch;
-    uint64_t last_seen_ms; /* CLOCK_BOOTTIME when we last knew the loop to run */
-    uint32_t open_handles; /* the engine is freed when all of them are closed */
-    uint32_t in_flight_count;
-    uint64_t probe_count, stall_count, last_stall_ms;
+    uint64_t last_seen_ms;  /* CLOCK_BOOTTIME when we last knew the loop to run */
+    uint32_t open_handles;  /* the engine is freed when all of them are closed */
     uint64_t stalled_at_ms; /* CLOCK_BOOTTIME when the last stall was over; 0: none yet */
     bool in_callback, closing;
     void (*on_closed)(void *context);

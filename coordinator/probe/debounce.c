@@ -54,7 +54,6 @@ static uint32_t void_max(const struct probe_rule *rule) {
 }
 
 static void count_void(struct probe_debounce *debounce) {
-    debounce->void_count++;
     debounce->void_run++;
     debounce->untested_run = 0;
     if (debounce->void_run == void_max(&debounce->rule)) {

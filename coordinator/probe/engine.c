@@ -31,8 +31,7 @@ void probe_engine_drop(struct probe_engine *engine) {
 /* Handles a standstill of the loop. Probes in flight become void. All other probes would be due at
  * once, so their starts are spread over an interval again. */
 static void note_stall(struct probe_engine *engine, uint64_t gap_ms) {
-    engine->stall_count++;
-    engine->last_stall_ms = gap_ms;
+    uint32_t void_count = 0;
     engine->stalled_at_ms = engine->last_seen_ms;
     for (size_t i = 0; i < engine->check_count; i++) {
         struct probe_check *check = engine->checks[i];
@@ -40,10 +39,10 @@ static void note_stall(struct probe_engine *engine, uint64_t gap_ms) {
             probe_check_spread(check);
         } else {
             check->is_void = true;
+            void_count++;
         }
     }
-    LOG_EVENT(PROBE_STALLED, LOG_U64("blocked_ms", gap_ms),
-              LOG_U64("void", engine->in_flight_count));
+    LOG_EVENT(PROBE_STALLED, LOG_U64("blocked_ms", gap_ms), LOG_U64("void", void_count));
 }
 
 uint64_t probe_engine_watch(struct probe_engine *engine) {
@@ -93,7 +92,6 @@ enum error_code probe_engine_create(uv_loop_t *loop, const struct clock *clock,
     engine->last_seen_ms = clock_boottime_ms(clock);
     int rc = uv_timer_start(&engine->watch, on_watch, WATCH_INTERVAL_MS, WATCH_INTERVAL_MS);
     assert(rc == 0);
-    (void)rc;
     *ret_engine = engine;
     return ERROR_OK;
 }
@@ -127,17 +125,11 @@ void probe_engine_refresh(struct probe_engine *engine, struct probe_group *group
     }
 }
 
-static struct probe_check_view view_of(const struct probe_check *check) {
-    return (struct probe_check_view){.target = &check->target,
-                                     .debounce = &check->debounce,
-                                     .in_flight = check->phase != PROBE_IDLE};
-}
-
 void probe_engine_report(struct probe_engine *engine, struct probe_check *check) {
     assert(!engine->in_callback);
     engine->in_callback = true;
     if (engine->options.on_result != NULL) {
-        struct probe_check_view view = view_of(check);
+        struct probe_check_view view = {&check->target, &check->debounce};
         engine->options.on_result(engine->options.context, &view);
     }
     probe_engine_refresh(engine, &engine->groups[check->group]);
@@ -182,7 +174,6 @@ void probe_engine_feed(struct probe_engine *engine, uint32_t service, uint32_t r
     for (size_t i = 0; group != NULL && i < group->count; i++) {
         struct probe_check *fed = engine->checks[group->first + i];
         if (fed->target.type == PROBE_TYPE_FED && text_equal(fed->target.check, check)) {
-            engine->probe_count++;
             (void)probe_debounce_feed(&fed->debounce, &counted);
             probe_engine_report(engine, fed);
             return;
@@ -206,25 +197,13 @@ void probe_engine_each(const struct probe_engine *engine,
                        void (*visit)(void *context, const struct probe_check_view *check),
                        void *context) {
     for (size_t i = 0; i < engine->check_count; i++) {
-        struct probe_check_view view = view_of(engine->checks[i]);
+        struct probe_check_view view = {&engine->checks[i]->target, &engine->checks[i]->debounce};
         visit(context, &view);
     }
 }
 
-void probe_engine_stats(const struct probe_engine *engine, struct probe_engine_stats *ret_stats) {
-    *ret_stats = (struct probe_engine_stats){
-        .probe_count = engine->probe_count,
-        .stall_count = engine->stall_count,
-        .last_stall_ms = engine->last_stall_ms,
-        .check_count = (uint32_t)engine->check_count,
-        .in_flight_count = engine->in_flight_count,
-        .shard_count = engine->shard_count,
-    };
-    for (size_t i = 0; i < engine->check_count; i++) {
-        ret_stats->unusable_count += engine->checks[i]->endpoint.is_unusable;
-    }
-    resolver_stats(engine->resolver, &ret_stats->resolver_thread_count,
-                   &ret_stats->resolver_queue_count);
+uint32_t probe_engine_check_count(const struct probe_engine *engine) {
+    return (uint32_t)engine->check_count;
 }
 
 static void on_watch_closed(uv_handle_t *handle) {

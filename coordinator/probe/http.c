@@ -496,7 +496,6 @@ static struct probe_shard *create_shard(struct probe_engine *engine,
     (void)curl_multi_setopt(shard->multi.curl, CURLMOPT_MAXCONNECTS,
                             2L * (long)engine->options.targets_per_shard);
     SLIST_INSERT_HEAD(&engine->shards, shard, next);
-    engine->shard_count++;
     probe_engine_hold(engine);
     return shard;
 }
@@ -513,7 +512,6 @@ static void release_shard(struct probe_shard *shard) {
     assert(shard->check_count > 0);
     if (--shard->check_count == 0) {
         SLIST_REMOVE(&shard->engine->shards, shard, probe_shard, next);
-        shard->engine->shard_count--;
         http_multi_close(&shard->multi, on_shard_closed, shard);
         probe_files_finish(&shard->files);
     }

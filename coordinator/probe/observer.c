@@ -114,7 +114,6 @@ static void gather_check(void *context, const struct probe_check_view *check) {
         .state = values[debounce->state],
         .code = debounce->has_result ? probe_result_text(last->code) : "",
         .http_status = debounce->has_result ? last->http_status : 0,
-        .duration_ms = debounce->has_result ? (uint32_t)(last->finish_ms - last->start_ms) : 0,
         .failing_ms = since_ms != 0 && since_ms < facts->now_ms ? facts->now_ms - since_ms : 0,
         .errors_percent = probe_share_percent(&debounce->share),
         .errors_day_percent = probe_share_day_percent(&debounce->share),
@@ -122,12 +121,11 @@ static void gather_check(void *context, const struct probe_check_view *check) {
 }
 
 void observer_fill_facts(struct observer *observer, struct facts *facts) {
-    struct probe_engine_stats stats;
-    probe_engine_stats(observer->engine, &stats);
-    if (stats.check_count > observer->probe_facts_room) {
+    uint32_t check_count = probe_engine_check_count(observer->engine);
+    if (check_count > observer->probe_facts_room) {
         free(observer->probe_facts);
-        observer->probe_facts = allocate_zeroed(stats.check_count * sizeof(struct probe_facts));
-        observer->probe_facts_room = stats.check_count;
+        observer->probe_facts = allocate_zeroed(check_count * sizeof(struct probe_facts));
+        observer->probe_facts_room = check_count;
     }
     facts->probes = observer->probe_facts;
     facts->probe_count = 0;

@@ -111,7 +111,7 @@ static void on_result(void *context) {
         world_probed(engine->node, &check->target, probe->code, probe->start_us);
         (void)probe_debounce_feed(&check->debounce, &result);
         form_opinion(engine, check->target.service, check->target.region);
-        struct probe_check_view view = {&check->target, &check->debounce, false};
+        struct probe_check_view view = {&check->target, &check->debounce};
         engine->options.on_result(engine->options.context, &view);
     }
     free(probe);
@@ -126,7 +126,7 @@ void probe_engine_feed(struct probe_engine *engine, uint32_t service, uint32_t r
             world_fed(engine->node, &at->target, result);
             (void)probe_debounce_feed(&at->debounce, result);
             form_opinion(engine, service, region);
-            struct probe_check_view view = {&at->target, &at->debounce, false};
+            struct probe_check_view view = {&at->target, &at->debounce};
             engine->options.on_result(engine->options.context, &view);
             return;
         }
@@ -247,15 +247,13 @@ void probe_engine_each(const struct probe_engine *engine,
                        void (*visit)(void *context, const struct probe_check_view *check),
                        void *context) {
     for (uint32_t i = 0; i < engine->count; i++) {
-        struct probe_check_view view = {&engine->checks[i].target, &engine->checks[i].debounce,
-                                        false};
+        struct probe_check_view view = {&engine->checks[i].target, &engine->checks[i].debounce};
         visit(context, &view);
     }
 }
 
-void probe_engine_stats(const struct probe_engine *engine, struct probe_engine_stats *ret_stats) {
-    memset(ret_stats, 0, sizeof *ret_stats);
-    ret_stats->check_count = engine->count;
+uint32_t probe_engine_check_count(const struct probe_engine *engine) {
+    return engine->count;
 }
 
 struct closing {

@@ -3,7 +3,8 @@ probe_scene = static_library(
   'scene.c',
   'server.c',
   'tls_server.c',
-  dependencies: [probe_dep, cmocka_dep, openssl_dep, thread_dep],
+  include_directories: include_directories('../../../coordinator/probe'),
+  dependencies: [probe_dep, curl_dep, jansson_dep, cmocka_dep, openssl_dep, thread_dep],
 )
 probe_test_deps = [probe_dep, base_dep, uv_dep, cmocka_dep, openssl_dep, thread_dep]
 

@@ -8,6 +8,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "check.h"
 
 enum { PULSE_MS = 5 };
 
@@ -46,6 +47,7 @@ static void on_result(void *context, const struct probe_check_view *check) {
                               .start_ms = last->start_ms,
                               .finish_ms = last->finish_ms};
     (void)TEXT_COPY(record->check, check->target->check);
+    scene->void_count += probe_result_kind(last->code) == PROBE_KIND_VOID;
 }
 
 static void on_change(void *context, uint32_t service, uint32_t region,
@@ -182,9 +184,29 @@ void scene_expect_codes(struct scene *scene, const struct probe_target *targets,
     }
 }
 
-struct probe_engine_stats scene_stats(const struct scene *scene) {
-    struct probe_engine_stats stats;
-    probe_engine_stats(scene->engine, &stats);
+static bool is_first_of_shard(const struct probe_engine *engine, size_t place) {
+    const struct probe_shard *shard = engine->checks[place]->http.shard;
+    for (size_t i = 0; shard != NULL && i < place; i++) {
+        if (engine->checks[i]->http.shard == shard) {
+            return false;
+        }
+    }
+    return shard != NULL;
+}
+
+struct scene_stats scene_stats(const struct scene *scene) {
+    const struct probe_engine *engine = scene->engine;
+    struct scene_stats stats = {.check_count = probe_engine_check_count(engine),
+                                .seen_ms = engine->last_seen_ms,
+                                .stalled_at_ms = engine->stalled_at_ms};
+    for (size_t i = 0; i < engine->check_count; i++) {
+        const struct probe_check *check = engine->checks[i];
+        stats.unusable_count += check->endpoint.is_unusable;
+        stats.in_flight_count += check->phase != PROBE_IDLE;
+        stats.shard_count += is_first_of_shard(engine, i);
+        stats.lookup_count += check->host != NULL && check->host->job != NULL;
+    }
+    assert_int_equal(SLIST_EMPTY(&engine->shards), stats.shard_count == 0);
     return stats;
 }
 

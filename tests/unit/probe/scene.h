@@ -34,7 +34,7 @@ struct scene {
     struct probe_engine *engine;
     struct probe_engine_options options;
     struct record records[SCENE_RECORD_MAX]; /* ring */
-    uint32_t record_count, change_count;
+    uint32_t record_count, change_count, void_count;
     struct change changes[256]; /* ring */
     int closed_count;
     struct server servers[SCENE_SERVER_MAX];
@@ -63,7 +63,15 @@ bool scene_has_code(const struct scene *scene, const char *check, enum probe_res
 /* Waits for three results of each target, and asserts that the last has the target's code. */
 void scene_expect_codes(struct scene *scene, const struct probe_target *targets,
                         const enum probe_result_code *codes, size_t count);
-struct probe_engine_stats scene_stats(const struct scene *scene);
+
+/* What the engine holds inside. */
+struct scene_stats {
+    uint32_t check_count, unusable_count, in_flight_count, shard_count;
+    uint32_t lookup_count; /* checks whose name waits for a thread, or is being looked up */
+    uint64_t seen_ms,
+        stalled_at_ms; /* when the engine last read the clock, and last found a stall */
+};
+struct scene_stats scene_stats(const struct scene *scene);
 
 uint64_t scene_now_ms(void);
 void scene_fail_late(const char *condition, const char *file, int line);

@@ -211,7 +211,7 @@ TEST(test_late_results_are_stalled) {
             assert_int_equal(probe_debounce_feed(&debounce, &result), !late);
             assert_int_equal(debounce.last.code, late ? PROBE_STALLED : result.code);
             assert_int_equal(debounce.state, late ? PROBE_UNKNOWN : good ? PROBE_UP : PROBE_DOWN);
-            assert_int_equal(debounce.void_count, late);
+            assert_int_equal(debounce.void_run, late);
         }
     }
 }

@@ -174,12 +174,14 @@ TEST(test_stall) {
     scene_configure(&scene, targets, 3);
     SCENE_WAIT(&scene, scene_result_count(&scene, "silent") == 1);
     SCENE_WAIT(&scene, silent->request_count == 2);
+    struct scene_stats calm = scene_stats(&scene);
+    assert_int_equal(calm.stalled_at_ms, 0);
     scene.clock_push_ms = 5000; /* as after a stop of the process */
     SCENE_WAIT(&scene, scene_result_count(&scene, "silent") == 2);
     assert_int_equal(scene_last(&scene, "silent")->code, PROBE_STALLED);
     assert_int_equal(scene_last(&scene, "silent")->state, PROBE_UNKNOWN);
-    assert_int_equal(scene_stats(&scene).stall_count, 1);
-    assert_true(scene_stats(&scene).last_stall_ms >= 5000);
+    uint64_t stalled_at_ms = scene_stats(&scene).stalled_at_ms;
+    assert_true(stalled_at_ms >= calm.seen_ms + 5000);
     /* The next ones count again, and complete the run. */
     SCENE_WAIT(&scene, scene_result_count(&scene, "silent") == 3);
     assert_int_equal(scene_last(&scene, "silent")->code, PROBE_TIMEOUT);
@@ -187,7 +189,7 @@ TEST(test_stall) {
     uint32_t before = scene_result_count(&scene, "quick");
     SCENE_WAIT(&scene, scene_result_count(&scene, "quick") >= before + 3);
     assert_int_equal(scene_last(&scene, "quick")->code, PROBE_OK);
-    assert_int_equal(scene_stats(&scene).stall_count, 1);
+    assert_int_equal(scene_stats(&scene).stalled_at_ms, stalled_at_ms);
     scene_close(&scene);
 }
 
@@ -213,13 +215,15 @@ TEST(test_stall_within_timeout) {
     send_answer(server);
     SCENE_WAIT(&scene, scene.record_count == 1);
     assert_int_equal(scene.records[0].code, PROBE_STALLED);
+    uint64_t stalled_at_ms = scene_stats(&scene).stalled_at_ms;
+    assert_true(stalled_at_ms > 0);
     assert_int_equal(opinion_of(0, 0).value, OPINION_UNKNOWN);
     SCENE_WAIT(&scene, server->request_count == 2);
     scene.clock_push_ms += 300; /* not long enough */
     send_answer(server);
     SCENE_WAIT(&scene, scene.record_count == 2);
     assert_int_equal(scene.records[1].code, PROBE_OK);
-    assert_int_equal(scene_stats(&scene).stall_count, 1);
+    assert_int_equal(scene_stats(&scene).stalled_at_ms, stalled_at_ms);
     scene_close(&scene);
 }
 
@@ -457,7 +461,6 @@ static void see(void *context, const struct probe_check_view *check) {
     (void)context;
     assert_string_equal(check->target->check, order[seen]);
     assert_false(check->debounce->has_result);
-    assert_false(check->in_flight);
     seen++;
 }
 
@@ -473,6 +476,7 @@ TEST(test_each) {
     seen = 0;
     probe_engine_each(scene.engine, see, NULL);
     assert_int_equal(seen, 4);
+    assert_int_equal(scene_stats(&scene).in_flight_count, 0);
     scene_close(&scene);
 }
 

@@ -27,9 +27,9 @@ struct tally {
 static void count_check(void *context, const struct probe_check_view *check) {
     struct tally *tally = context;
     const struct probe_debounce *debounce = check->debounce;
-    uint64_t count = debounce->ok_count + debounce->fail_count + debounce->void_count;
+    uint64_t count = debounce->ok_count + debounce->fail_count;
     tally->ok += debounce->ok_count;
-    tally->other += debounce->fail_count + debounce->void_count;
+    tally->other += debounce->fail_count;
     tally->least = count < tally->least ? count : tally->least;
     tally->most = count > tally->most ? count : tally->most;
     uint64_t took_ms = debounce->last.finish_ms - debounce->last.start_ms;
@@ -78,7 +78,7 @@ TEST(test_many_targets) {
     uint64_t start_ms = scene_now_ms();
     scene_configure(&scene, targets, TARGETS);
     SCENE_WAIT(&scene, scene_now_ms() - start_ms > ROUNDS * INTERVAL_MS + INTERVAL_MS / 2);
-    struct tally tally = {.least = UINT64_MAX};
+    struct tally tally = {.other = scene.void_count, .least = UINT64_MAX};
     probe_engine_each(scene.engine, count_check, &tally);
     print_message(
         "%d targets: ok %llu, other %llu, results a check %llu to %llu, longest %llu ms\n", TARGETS,

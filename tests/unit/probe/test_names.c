@@ -75,7 +75,7 @@ TEST(test_hanging_names) {
     for (size_t i = 0; i < 6; i++) {
         SCENE_WAIT(&scene, scene_last(&scene, targets[i].check)->code == PROBE_OK);
     }
-    SCENE_WAIT(&scene, scene_stats(&scene).resolver_queue_count == 0);
+    SCENE_WAIT(&scene, scene_stats(&scene).lookup_count == 0);
     scene_close(&scene);
 }
 
@@ -94,7 +94,6 @@ TEST(test_threads_are_bounded) {
     uint32_t before = scene.record_count;
     SCENE_WAIT(&scene, scene.record_count >= before + 3 * HOSTS);
     assert_int_equal(names_inside_count(), THREAD_MAX);
-    assert_int_equal(scene_stats(&scene).resolver_thread_count, THREAD_MAX);
     for (uint32_t i = 0; i < scene.record_count; i++) {
         assert_int_equal(scene.records[i % SCENE_RECORD_MAX].code, PROBE_DNS_TIMEOUT);
     }

@@ -78,8 +78,6 @@ void resolver_wait_cancel(struct resolver_wait *wait); /* fine when it doesn't w
 /* Starts substitutes for stuck threads. An owner that may have more lookups at once than
  * thread_count calls this several times a second. */
 void resolver_tick(struct resolver *resolver, uint64_t now_ms);
-void resolver_stats(struct resolver *resolver, uint32_t *ret_thread_count,
-                    uint32_t *ret_queue_count);
 
 struct resolver_answer {
     struct error error; /* code ERROR_OK: at least one address */

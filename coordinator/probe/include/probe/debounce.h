@@ -55,8 +55,8 @@ struct probe_debounce {
     uint64_t last_fail_start_ms;
     /* When the current run of failures began; 0: no run. */
     uint64_t failing_since_ms;
-    uint64_t changed_at_ms;                    /* when the result arrived that set `state` */
-    uint64_t ok_count, fail_count, void_count; /* ever */
+    uint64_t changed_at_ms;        /* when the result arrived that set `state` */
+    uint64_t ok_count, fail_count; /* ever */
     /* Valid if has_result; a late result has the code STALLED. */
     struct probe_result last;
     bool has_result;

@@ -89,7 +89,6 @@ struct probe_target {
 struct probe_check_view {
     const struct probe_target *target;
     const struct probe_debounce *debounce; /* state, runs, counts, last result with its times */
-    bool in_flight;
 };
 
 struct probe_engine_options {
@@ -151,15 +150,8 @@ void probe_engine_each(const struct probe_engine *engine,
                        void (*visit)(void *context, const struct probe_check_view *check),
                        void *context);
 
-struct probe_engine_stats {
-    /* Since the start; a stall is a time when the loop stood still. */
-    uint64_t probe_count, stall_count;
-    uint64_t last_stall_ms; /* how long the last one was; 0: none yet */
-    uint32_t check_count, unusable_count, in_flight_count, shard_count;
-    uint32_t resolver_thread_count, resolver_queue_count;
-};
-
-void probe_engine_stats(const struct probe_engine *engine, struct probe_engine_stats *ret_stats);
+/* Returns how many checks probe_engine_each visits. */
+uint32_t probe_engine_check_count(const struct probe_engine *engine);
 
 /* Ends all probes without results, closes every handle, frees the engine and then calls on_closed
  * once, from the loop. If `engine` is NULL, on_closed is called at once. Must not be called from a
