@@ -230,7 +230,7 @@ void probe_check_finish(struct probe_check *check, enum probe_result_code code,
                                   .start_ms = check->start_ms,
                                   .finish_ms = now_ms,
                                   .certificate = check->http.certificate};
-    (void)probe_debounce_feed(&check->debounce, &result);
+    probe_debounce_feed(&check->debounce, &result);
     plan_next(check);
     probe_engine_report(check->engine, check);
 }

@@ -16,7 +16,6 @@ struct probe_group {
     uint32_t service, region;
     size_t first, count; /* its checks in engine->checks */
     enum opinion_value value;
-    uint64_t changed_at_ms;
 };
 
 struct probe_engine {
@@ -53,6 +52,9 @@ void probe_engine_refresh(struct probe_engine *engine, struct probe_group *group
 /* Returns NULL if the service has no checks in the region. */
 struct probe_group *probe_engine_find_group(const struct probe_engine *engine, uint32_t service,
                                             uint32_t region);
+/* Returns NULL if the service has no check of that name in the region. */
+struct probe_check *probe_engine_find_check(const struct probe_engine *engine, uint32_t service,
+                                            uint32_t region, const char *name);
 
 enum probe_phase { PROBE_IDLE, PROBE_RESOLVING, PROBE_RUNNING };
 

@@ -15,12 +15,7 @@ struct probe_control {
     struct probe_engine *engine;
     struct probe_control_options options;
     uint32_t total_count, reached_count;
-    bool reaches;
 };
-
-bool probe_control_suffices(uint32_t reached_count, uint32_t total_count) {
-    return reached_count >= control_need(total_count);
-}
 
 static uint64_t no_index(void *context) {
     (void)context;
@@ -35,14 +30,11 @@ static void count_reached(void *context, const struct probe_check_view *check) {
 static void on_result(void *context, const struct probe_check_view *check) {
     (void)check;
     struct probe_control *control = context;
+    bool reached_before = probe_control_reaches(control);
     control->reached_count = 0;
     probe_engine_each(control->engine, count_reached, control);
-    bool reaches = probe_control_suffices(control->reached_count, control->total_count);
-    if (reaches == control->reaches) {
-        return;
-    }
-    control->reaches = reaches;
-    if (control->options.on_change != NULL) {
+    bool reaches = probe_control_reaches(control);
+    if (reaches != reached_before && control->options.on_change != NULL) {
         control->options.on_change(control->options.context, reaches);
     }
 }
@@ -87,7 +79,6 @@ enum error_code probe_control_create(uv_loop_t *loop, const struct clock *clock,
     struct probe_control *control = allocate_zeroed(sizeof *control);
     control->options = *options;
     control->total_count = (uint32_t)count;
-    control->reaches = probe_control_suffices(0, control->total_count);
     struct probe_engine_options engine_options = {.applied_index = no_index,
                                                   .on_result = on_result,
                                                   .context = control,
@@ -105,7 +96,7 @@ enum error_code probe_control_create(uv_loop_t *loop, const struct clock *clock,
 }
 
 bool probe_control_reaches(const struct probe_control *control) {
-    return control->reaches;
+    return control->reached_count >= control_need(control->total_count);
 }
 
 uint32_t probe_control_reached_count(const struct probe_control *control) {

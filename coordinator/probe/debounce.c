@@ -74,7 +74,7 @@ static enum probe_state next_state(const struct probe_debounce *debounce) {
     return debounce->fail_run >= debounce->rule.fall ? PROBE_DOWN : debounce->state;
 }
 
-bool probe_debounce_feed(struct probe_debounce *debounce, const struct probe_result *result) {
+void probe_debounce_feed(struct probe_debounce *debounce, const struct probe_result *result) {
     assert(result->finish_ms >= result->start_ms);
     debounce->last = *result;
     debounce->has_result = true;
@@ -93,13 +93,7 @@ bool probe_debounce_feed(struct probe_debounce *debounce, const struct probe_res
         count_void(debounce);
         break;
     }
-    enum probe_state state = next_state(debounce);
-    if (state == debounce->state) {
-        return false;
-    }
-    debounce->state = state;
-    debounce->changed_at_ms = result->finish_ms;
-    return true;
+    debounce->state = next_state(debounce);
 }
 
 bool probe_debounce_excuse(struct probe_debounce *debounce, enum probe_result_code code) {
@@ -116,7 +110,6 @@ bool probe_debounce_excuse(struct probe_debounce *debounce, enum probe_result_co
         return false;
     }
     debounce->state = debounce->state_before;
-    debounce->changed_at_ms = debounce->last.finish_ms;
     return true;
 }
 

@@ -108,7 +108,6 @@ static void form_opinion(const struct probe_engine *engine, const struct probe_g
                                                  .debounce = &check->debounce};
     }
     probe_opinion_form(checks, group->count, ret_opinion);
-    ret_opinion->changed_at_ms = group->changed_at_ms;
 }
 
 void probe_engine_refresh(struct probe_engine *engine, struct probe_group *group) {
@@ -118,8 +117,6 @@ void probe_engine_refresh(struct probe_engine *engine, struct probe_group *group
         return;
     }
     group->value = opinion.value;
-    group->changed_at_ms = engine->last_seen_ms;
-    opinion.changed_at_ms = group->changed_at_ms;
     if (engine->options.on_change != NULL) {
         engine->options.on_change(engine->options.context, group->service, group->region, &opinion);
     }
@@ -162,35 +159,38 @@ bool probe_engine_opinion(const struct probe_engine *engine, uint32_t service, u
     return true;
 }
 
+struct probe_check *probe_engine_find_check(const struct probe_engine *engine, uint32_t service,
+                                            uint32_t region, const char *name) {
+    const struct probe_group *group = probe_engine_find_group(engine, service, region);
+    for (size_t i = 0; group != NULL && i < group->count; i++) {
+        struct probe_check *check = engine->checks[group->first + i];
+        if (text_equal(check->target.check, name)) {
+            return check;
+        }
+    }
+    return NULL;
+}
+
 void probe_engine_feed(struct probe_engine *engine, uint32_t service, uint32_t region,
                        const char *check, const struct probe_result *result) {
     uint64_t now_ms = probe_engine_watch(engine);
-    const struct probe_group *group = probe_engine_find_group(engine, service, region);
+    struct probe_check *fed = probe_engine_find_check(engine, service, region, check);
     struct probe_result counted = *result;
     if (counted.start_ms < engine->stalled_at_ms) {
         counted.code = PROBE_STALLED;
     }
     counted.finish_ms = counted.finish_ms > now_ms ? now_ms : counted.finish_ms;
-    for (size_t i = 0; group != NULL && i < group->count; i++) {
-        struct probe_check *fed = engine->checks[group->first + i];
-        if (fed->target.type == PROBE_TYPE_FED && text_equal(fed->target.check, check)) {
-            (void)probe_debounce_feed(&fed->debounce, &counted);
-            probe_engine_report(engine, fed);
-            return;
-        }
+    if (fed != NULL && fed->target.type == PROBE_TYPE_FED) {
+        probe_debounce_feed(&fed->debounce, &counted);
+        probe_engine_report(engine, fed);
     }
 }
 
 struct check_doubt probe_engine_doubt(const struct probe_engine *engine, uint32_t service,
                                       uint32_t region, const char *check) {
-    const struct probe_group *group = probe_engine_find_group(engine, service, region);
-    for (size_t i = 0; group != NULL && i < group->count; i++) {
-        const struct probe_check *found = engine->checks[group->first + i];
-        if (found->debounce.state == PROBE_UP && text_equal(found->target.check, check)) {
-            return found->doubt.last;
-        }
-    }
-    return (struct check_doubt){DOUBT_NOT_PASSING, 0};
+    const struct probe_check *found = probe_engine_find_check(engine, service, region, check);
+    bool is_up = found != NULL && found->debounce.state == PROBE_UP;
+    return is_up ? found->doubt.last : (struct check_doubt){DOUBT_NOT_PASSING, 0};
 }
 
 void probe_engine_each(const struct probe_engine *engine,

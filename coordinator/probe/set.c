@@ -69,18 +69,9 @@ static enum error_code sort_targets(const struct probe_target *targets, size_t c
 /* Returns the old check that has the target's keys and name, if its settings are the same too. */
 static struct probe_check *find_same(const struct probe_engine *engine,
                                      const struct probe_target *target) {
-    size_t low = 0;
-    size_t high = engine->check_count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        int order = probe_target_compare(&engine->checks[middle]->target, target);
-        if (order == 0) {
-            struct probe_check *check = engine->checks[middle];
-            return probe_target_same(&check->target, target) ? check : NULL;
-        }
-        *(order < 0 ? &low : &high) = order < 0 ? middle + 1 : middle;
-    }
-    return NULL;
+    struct probe_check *check =
+        probe_engine_find_check(engine, target->service, target->region, target->check);
+    return check != NULL && probe_target_same(&check->target, target) ? check : NULL;
 }
 
 /* Returns an old check with the same settings under other keys, unless another target has taken
@@ -146,9 +137,7 @@ static struct probe_group make_group(const struct probe_engine *engine,
     return (struct probe_group){.service = target->service,
                                 .region = target->region,
                                 .first = first,
-                                .value = old == NULL ? OPINION_UNKNOWN : old->value,
-                                .changed_at_ms =
-                                    old == NULL ? engine->last_seen_ms : old->changed_at_ms};
+                                .value = old == NULL ? OPINION_UNKNOWN : old->value};
 }
 
 static void fill_groups(const struct probe_engine *engine, struct build *build) {

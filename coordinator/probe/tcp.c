@@ -86,10 +86,7 @@ static void on_connected(uv_connect_t *request, int status) {
 
 static void attempt(struct probe_check *check, const struct sockaddr_storage *address) {
     struct probe_connect *connect = allocate_zeroed(sizeof *connect);
-    if (uv_tcp_init(check->engine->loop, &connect->tcp) != 0) {
-        free(connect);
-        return;
-    }
+    (void)uv_tcp_init(check->engine->loop, &connect->tcp); /* makes no socket, so it can't fail */
     connect->engine = check->engine;
     connect->check = check;
     connect->tcp.data = connect;

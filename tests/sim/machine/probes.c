@@ -66,7 +66,6 @@ static void form_opinion(struct probe_engine *engine, uint32_t service, uint32_t
     }
     probe_opinion_form(checks, count, &formed);
     bool changed = formed.value != kept->value;
-    formed.changed_at_ms = changed ? clock_boottime_ms(engine->clock) : kept->changed_at_ms;
     if (changed && formed.value == OPINION_DEGRADED) {
         sim_count(engine->node->sim, SIM_REGION_DEGRADED);
     }
@@ -109,7 +108,7 @@ static void on_result(void *context) {
                                       .start_ms = probe->start_ms,
                                       .finish_ms = clock_boottime_ms(engine->clock)};
         world_probed(engine->node, &check->target, probe->code, probe->start_us);
-        (void)probe_debounce_feed(&check->debounce, &result);
+        probe_debounce_feed(&check->debounce, &result);
         form_opinion(engine, check->target.service, check->target.region);
         struct probe_check_view view = {&check->target, &check->debounce};
         engine->options.on_result(engine->options.context, &view);
@@ -124,7 +123,7 @@ void probe_engine_feed(struct probe_engine *engine, uint32_t service, uint32_t r
         if (at->target.type == PROBE_TYPE_FED && at->target.service == service &&
             at->target.region == region && text_equal(at->target.check, check)) {
             world_fed(engine->node, &at->target, result);
-            (void)probe_debounce_feed(&at->debounce, result);
+            probe_debounce_feed(&at->debounce, result);
             form_opinion(engine, service, region);
             struct probe_check_view view = {&at->target, &at->debounce};
             engine->options.on_result(engine->options.context, &view);

@@ -10,7 +10,7 @@ probe_test_deps = [probe_dep, base_dep, uv_dep, cmocka_dep, openssl_dep, thread_
 
 test(
   'probe_debounce',
-  executable('test_probe_debounce', 'test_debounce.c', dependencies: probe_test_deps),
+  executable('test_probe_debounce', 'test_debounce.c', dependencies: [probe_test_deps, config_dep]),
   suite: 'unit',
 )
 

@@ -3,7 +3,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "probe/control.h"
+#include "config/control.h"
 #include "probe/debounce.h"
 
 enum { TIMEOUT_MS = 1000, SLACK_MS = 500 };
@@ -21,7 +21,9 @@ static bool feed(struct probe_debounce *debounce, enum probe_result_code code, u
                                   .start_index = index,
                                   .start_ms = index * 2000,
                                   .finish_ms = index * 2000 + 10};
-    return probe_debounce_feed(debounce, &result);
+    enum probe_state before = debounce->state;
+    probe_debounce_feed(debounce, &result);
+    return debounce->state != before;
 }
 
 static void feed_run(struct probe_debounce *debounce, uint64_t from, uint64_t to) {
@@ -208,7 +210,7 @@ TEST(test_late_results_are_stalled) {
                                           .start_ms = 100,
                                           .finish_ms =
                                               100 + TIMEOUT_MS + SLACK_MS + (late ? 1 : 0)};
-            assert_int_equal(probe_debounce_feed(&debounce, &result), !late);
+            probe_debounce_feed(&debounce, &result);
             assert_int_equal(debounce.last.code, late ? PROBE_STALLED : result.code);
             assert_int_equal(debounce.state, late ? PROBE_UNKNOWN : good ? PROBE_UP : PROBE_DOWN);
             assert_int_equal(debounce.void_run, late);
@@ -223,7 +225,7 @@ TEST(test_failing_since) {
     (void)feed(&debounce, PROBE_TIMEOUT, 5);
     (void)feed(&debounce, PROBE_STATUS, 6);
     assert_int_equal(debounce.failing_since_ms, 5 * 2000);
-    assert_int_equal(debounce.changed_at_ms, 6 * 2000 + 10);
+    assert_int_equal(debounce.state, PROBE_DOWN);
     assert_int_equal(debounce.last_fail_code, PROBE_STATUS);
     (void)feed(&debounce, PROBE_OK, 7);
     assert_int_equal(debounce.failing_since_ms, 0);
@@ -390,7 +392,7 @@ TEST(test_control_rule) {
                 {1, 2, true}, {1, 3, false}, {2, 3, true}, {1, 4, false},
                 {2, 4, true}, {2, 5, false}, {3, 5, true}};
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        assert_int_equal(probe_control_suffices(rows[i].reached, rows[i].total), rows[i].suffices);
+        assert_int_equal(rows[i].reached >= control_need(rows[i].total), rows[i].suffices);
     }
 }
 
@@ -421,7 +423,7 @@ TEST(test_a_failure_stands_while_a_quota_holds_up_the_next_probe) {
         struct probe_opinion opinion;
         const struct probe_result result = {.code = PROBE_ALARM, .held_ms = held_ms[i]};
         debounce.rule.interval_ms = 5000;
-        (void)probe_debounce_feed(&debounce, &result);
+        probe_debounce_feed(&debounce, &result);
         probe_opinion_form(&check, 1, &opinion);
         assert_int_equal(opinion.evidence_until_ms, longer_ms[i] + 5500 + TIMEOUT_MS + SLACK_MS);
     }

@@ -74,7 +74,6 @@ TEST(test_evidence) {
     assert_int_equal(scene.changes[0].region, 7);
     assert_int_equal(scene.changes[0].opinion.value, OPINION_DOWN);
     assert_int_equal(scene.changes[0].opinion.first_start_index, 41);
-    assert_int_equal(opinion.changed_at_ms, scene.records[2].finish_ms);
     SCENE_WAIT(&scene, scene.record_count == 4);
     assert_int_equal(opinion_of(3, 7).first_start_index, 42);
     scene_close(&scene);
@@ -258,14 +257,12 @@ TEST(test_configure_keeps_state) {
     scene_configure(&scene, targets, 2);
     SCENE_WAIT(&scene,
                opinion_of(0, 0).value == OPINION_UP && opinion_of(1, 0).value == OPINION_UP);
-    uint64_t since_ms = opinion_of(0, 0).changed_at_ms;
     uint32_t changes = scene.change_count;
 
     /* The same again, in another order, from other memory. */
     struct probe_target again[] = {targets[1], targets[0]};
     scene_configure(&scene, again, 2);
     assert_int_equal(opinion_of(0, 0).value, OPINION_UP);
-    assert_int_equal(opinion_of(0, 0).changed_at_ms, since_ms);
     assert_int_equal(scene.change_count, changes);
 
     /* Numbered anew: the checks go with their content, and the new places are told. */

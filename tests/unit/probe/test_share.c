@@ -28,10 +28,10 @@ static void feed(const char *results, uint32_t times) {
                                           : *at == '-' ? PROBE_STATUS
                                                        : PROBE_STALLED;
             now_ms += INTERVAL_MS;
-            (void)probe_debounce_feed(&check, &(struct probe_result){.code = code,
-                                                                     .start_index = ++probes,
-                                                                     .start_ms = now_ms,
-                                                                     .finish_ms = now_ms});
+            probe_debounce_feed(&check, &(struct probe_result){.code = code,
+                                                               .start_index = ++probes,
+                                                               .start_ms = now_ms,
+                                                               .finish_ms = now_ms});
         }
     }
 }

@@ -19,9 +19,6 @@
 #define PROBE_CONTROL_TIMEOUT_MS 1000
 #define PROBE_CONTROL_TRIES 2
 
-/* Returns whether so many reached targets are enough. */
-bool probe_control_suffices(uint32_t reached_count, uint32_t total_count);
-
 struct probe_control_options {
     /* Called when the result of probe_control_reaches changes. May be NULL. */
     void (*on_change)(void *context, bool reaches);

@@ -55,7 +55,6 @@ struct probe_debounce {
     uint64_t last_fail_start_ms;
     /* When the current run of failures began; 0: no run. */
     uint64_t failing_since_ms;
-    uint64_t changed_at_ms;        /* when the result arrived that set `state` */
     uint64_t ok_count, fail_count; /* ever */
     /* Valid if has_result; a late result has the code STALLED. */
     struct probe_result last;
@@ -74,8 +73,8 @@ struct probe_debounce {
 void probe_debounce_init(struct probe_debounce *debounce, const struct probe_rule *rule);
 
 /* Counts one result; a result that took longer than timeout + slack is counted, and kept in `last`,
- * as stalled whatever it says. True when the state changed. */
-bool probe_debounce_feed(struct probe_debounce *debounce, const struct probe_result *result);
+ * as stalled whatever it says. */
+void probe_debounce_feed(struct probe_debounce *debounce, const struct probe_result *result);
 
 /* Forgets the current failures, and a down state that they caused, if all of them have this code.
  * Returns whether the state changed. */
@@ -104,7 +103,6 @@ struct probe_opinion {
     uint32_t worst_http_status;        /* with PROBE_STATUS */
     uint64_t failing_since_ms;         /* CLOCK_BOOTTIME; 0: it has no run of failures */
     bool has_never_passed;             /* since this node began to probe it */
-    uint64_t changed_at_ms;            /* CLOCK_BOOTTIME of the last change of value */
     /* Of the critical checks: */
     enum opinion_errors errors;
     /* The check with the worst `errors`, then the highest share; "": none. */
@@ -124,7 +122,7 @@ struct probe_opinion {
  * DOWN cites the down critical check whose evidence began last (highest first index, then highest
  * last index, then first in order): the freshest; one without evidence is cited only when none has
  * any. A check at the limit of its `errors` cites its last `fall` failures. DEGRADED and UNKNOWN
- * name the first such check. Leaves changed_at_ms 0: the keeper of the opinion knows. */
+ * name the first such check. */
 void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
                         struct probe_opinion *ret_opinion);
 
