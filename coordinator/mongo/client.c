@@ -64,7 +64,7 @@ struct pool {
     pthread_mutex_t lock;
     pthread_cond_t wake;
     uv_async_t *async; /* NULL: the client was destroyed, and the threads must end */
-    uint32_t thread_max, thread_count, idle_count, busy_count, failed_busy_count;
+    uint32_t thread_max, thread_count, idle_count, failed_busy_count;
     uint32_t starting_count;        /* threads that haven't looked for work yet */
     struct link_queue good, failed; /* the ready links, by the outcome of their last job */
     struct link_queue leaving;      /* destroyed links whose connections must still be closed */
@@ -162,7 +162,6 @@ static void run_job(struct pool *pool, struct mongo_link *link) {
     remove_ready(pool, link);
     link->busy = true;
     job->stage = STAGE_RUNNING;
-    pool->busy_count++;
     pool->failed_busy_count += link->failed;
     (void)pthread_mutex_unlock(&pool->lock);
     if (job->command == NULL) {
@@ -172,7 +171,6 @@ static void run_job(struct pool *pool, struct mongo_link *link) {
                        &job->outcome);
     }
     (void)pthread_mutex_lock(&pool->lock);
-    pool->busy_count--;
     pool->failed_busy_count -= link->failed;
     link->busy = false;
     finish_job(pool, link, job);
@@ -399,7 +397,6 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
     job->manner = manner;
     bool fits = TEXT_COPY(job->database, database);
     assert(fits);
-    (void)fits;
     job->command = bson_copy(command);
     start_job(link, job);
 }
@@ -507,11 +504,4 @@ void mongo_client_destroy(struct mongo_client *client, void (*on_closed)(void *c
     }
     uv_close((uv_handle_t *)&client->async, on_handle_closed);
     uv_close((uv_handle_t *)&client->timer, on_handle_closed);
-}
-
-void mongo_client_stats(const struct mongo_client *client, struct mongo_client_stats *ret_stats) {
-    (void)pthread_mutex_lock(&client->pool->lock);
-    *ret_stats = (struct mongo_client_stats){.thread_count = client->pool->thread_count,
-                                             .busy_count = client->pool->busy_count};
-    (void)pthread_mutex_unlock(&client->pool->lock);
 }

@@ -142,7 +142,6 @@ void mongo_read_status(const bson_t *reply, struct mongo_status *ret) {
     (void)field_number(reply, "term", INDEX_MAX, &ret->term);
     read_optime(reply, "optimes.lastCommittedOpTime", &ret->committed);
     read_optime(reply, "optimes.durableOpTime", &ret->durable);
-    ret->heartbeat_ms = field_u32(reply, "heartbeatIntervalMillis", UINT32_MAX, 0);
     ret->voter_count = field_u32(reply, "votingMembersCount", MONGO_SET_MEMBER_MAX, 0);
     uint64_t date_ms = field_date(reply, "date");
     if (!field_inner(reply, "members", &members) || !bson_iter_init(&iter, &members)) {

@@ -282,8 +282,3 @@ void mongo_link_look_up(struct mongo_link *link, uint32_t timeout_ms, mongo_repl
                         void *context) {
     add(link, "", NULL, MONGO_REPEATABLE, timeout_ms, callback, context);
 }
-
-void mongo_client_stats(const struct mongo_client *client, struct mongo_client_stats *ret_stats) {
-    (void)client;
-    memset(ret_stats, 0, sizeof *ret_stats);
-}

@@ -1,6 +1,7 @@
 /* Questions that hang, that are refused, and that are given up: what libmongoc does with a real
  * server is in tests/integration/mongo/test_mongo_watch.py. */
 #include <arpa/inet.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -227,6 +228,10 @@ TEST(a_server_that_is_too_old_is_told, setup, teardown) {
     (void)pthread_join(server, NULL);
 }
 
+static bool has_event(int fd, short event) {
+    return poll(&(struct pollfd){.fd = fd, .events = event}, 1, 0) > 0;
+}
+
 /* The link's own steps may take for ever: the deadline holds, and nobody else waits. */
 TEST(who_hangs_delays_nobody, setup, teardown) {
     char silent[MONGO_HOST_SIZE];
@@ -245,18 +250,21 @@ TEST(who_hangs_delays_nobody, setup, teardown) {
     wait_for(&hung);
     assert_int_equal(hung.result, MONGO_RESULT_TIMEOUT);
     assert_true(hung.took_ms >= TIMEOUT_MS && hung.took_ms < 1500);
-    struct mongo_client_stats stats;
-    mongo_client_stats(client, &stats);
-    assert_int_equal(stats.busy_count, 1); /* the thread still hangs, and only that one */
+    /* The thread still hangs, and only that one: there is one connection, which is still open. */
+    assert_true(has_event(fd, POLLIN));
+    int connection = accept(fd, NULL, NULL);
+    assert_false(has_event(connection, POLLRDHUP));
+    assert_false(has_event(fd, POLLIN));
     /* What is asked after it waits behind it, and takes no other thread. */
     struct answer behind = {0};
     ask(slow, 10, &behind);
     wait_for(&behind);
     assert_int_equal(behind.result, MONGO_RESULT_TIMEOUT);
-    mongo_client_stats(client, &stats);
-    assert_int_equal(stats.busy_count, 1);
+    assert_false(has_event(connection, POLLRDHUP));
+    assert_false(has_event(fd, POLLIN));
     mongo_link_destroy(slow);
     mongo_link_destroy(quick);
+    (void)close(connection);
     (void)close(fd);
 }
 

@@ -102,7 +102,6 @@ TEST(what_a_member_knows) {
     assert_string_equal(status.set_name, "nocturnal");
     assert_int_equal(status.my_state, MONGO_PRIMARY);
     assert_int_equal(status.term, 2);
-    assert_int_equal(status.heartbeat_ms, 2000);
     assert_int_equal(status.member_count, 3);
     const struct mongo_status_member *dead = &status.members[0];
     assert_int_equal(dead->state, MONGO_DOWN);

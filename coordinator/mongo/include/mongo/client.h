@@ -95,11 +95,4 @@ void mongo_link_ask(struct mongo_link *link, const char *database, const bson_t 
 void mongo_link_look_up(struct mongo_link *link, uint32_t timeout_ms, mongo_reply_cb callback,
                         void *context);
 
-struct mongo_client_stats {
-    /* Busy threads run a question, even one that has timed out. */
-    uint32_t thread_count, busy_count;
-};
-
-void mongo_client_stats(const struct mongo_client *client, struct mongo_client_stats *ret_stats);
-
 #endif

@@ -49,8 +49,7 @@ struct mongo_status_member {
 struct mongo_status {
     char set_name[NAME_SIZE];
     enum mongo_state my_state;
-    uint64_t term; /* 0: not told */
-    uint32_t heartbeat_ms;
+    uint64_t term;        /* 0: not told */
     uint32_t voter_count; /* votingMembersCount; 0: not told */
     /* The newest write that the member knows a majority to have, and the newest write on its own
      * disk. `seconds` is 0 if the reply doesn't say. */
