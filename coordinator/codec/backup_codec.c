@@ -6,8 +6,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include <openssl/evp.h>
-
 #include "base/text.h"
 
 /* The offset of each field in a backup file, in bytes. */
@@ -41,35 +39,24 @@ static uint64_t get_number(const uint8_t *from, size_t size_bytes) {
     return number;
 }
 
-static enum error_code hash(const uint8_t *bytes, size_t size_bytes,
-                            uint8_t digest[CODEC_BACKUP_CHECKSUM_BYTES], struct error *error) {
-    return EVP_Digest(bytes, size_bytes, digest, NULL, EVP_sha256(), NULL) == 1
-               ? ERROR_OK
-               : error_set(error, ERROR_NO_MEMORY, "no memory to compute a backup's checksum");
-}
-
 /* Computes a backup file's seal: the checksum of its first three fields, which are the magic text
  * ("noctua backup"), the format's version and the file's size. The computation uses the correct
  * magic text in place of the file's own. So a file whose seal matches is recognised as a backup
  * even if its magic text is damaged. */
-static enum error_code make_seal(const uint8_t *file, uint8_t digest[CODEC_BACKUP_CHECKSUM_BYTES],
-                                 struct error *error) {
+static void make_seal(const uint8_t *file, uint8_t digest[CODEC_BACKUP_CHECKSUM_BYTES]) {
     uint8_t sealed[AT_SEAL];
     memcpy(sealed, file, sizeof sealed);
     memcpy(sealed, magic, sizeof magic);
-    return hash(sealed, sizeof sealed, digest, error);
+    codec_hash(sealed, sizeof sealed, digest);
 }
 
-static enum error_code write_checksums(uint8_t *file, size_t size_bytes, struct error *error) {
+static void write_checksums(uint8_t *file, size_t size_bytes) {
     size_t covered_bytes = size_bytes - CODEC_BACKUP_CHECKSUM_BYTES;
     uint8_t seal[CODEC_BACKUP_CHECKSUM_BYTES];
     put_number(file + AT_SIZE, 8, size_bytes);
-    enum error_code code = make_seal(file, seal, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
+    make_seal(file, seal);
     memcpy(file + AT_SEAL, seal, AT_LEVEL - AT_SEAL);
-    return hash(file, covered_bytes, file + covered_bytes, error);
+    codec_hash(file, covered_bytes, file + covered_bytes);
 }
 
 enum error_code codec_encode_backup(const struct state *state, const char *node, uint64_t wall_ms,
@@ -89,12 +76,12 @@ enum error_code codec_encode_backup(const struct state *state, const char *node,
     (void)text_copy((char *)head + AT_NODE, NAME_SIZE, node);
     (void)buffer_append(out, head, sizeof head);
     enum error_code code = codec_encode_state(state, out, error);
-    if (code == ERROR_OK) {
-        code = buffer_append_room(out, CODEC_BACKUP_CHECKSUM_BYTES) == NULL
-                   ? error_set(error, ERROR_NO_MEMORY, "no memory for a backup")
-                   : write_checksums((uint8_t *)out->data, out->size_bytes, error);
+    if (code == ERROR_OK && buffer_append_room(out, CODEC_BACKUP_CHECKSUM_BYTES) == NULL) {
+        code = error_set(error, ERROR_NO_MEMORY, "no memory for a backup");
     }
-    if (code != ERROR_OK) {
+    if (code == ERROR_OK) {
+        write_checksums((uint8_t *)out->data, out->size_bytes);
+    } else {
         buffer_clear(out);
     }
     return code;
@@ -115,10 +102,7 @@ static enum error_code check_beginning(const uint8_t *file, size_t size_bytes,
     bool is_sealed = false;
     if (size_bytes >= AT_LEVEL) {
         uint8_t seal[CODEC_BACKUP_CHECKSUM_BYTES];
-        enum error_code code = make_seal(file, seal, error);
-        if (code != ERROR_OK) {
-            return code;
-        }
+        make_seal(file, seal);
         is_sealed = memcmp(seal, file + AT_SEAL, AT_LEVEL - AT_SEAL) == 0;
     }
     if (!has_magic && !is_sealed) {
@@ -152,11 +136,11 @@ static enum error_code check_whole(const uint8_t *file, size_t size_bytes, struc
     }
     size_t covered_bytes = size_bytes - CODEC_BACKUP_CHECKSUM_BYTES;
     uint8_t checksum[CODEC_BACKUP_CHECKSUM_BYTES];
-    enum error_code code = hash(file, covered_bytes, checksum, error);
-    if (code == ERROR_OK && memcmp(checksum, file + covered_bytes, sizeof checksum) != 0) {
-        code = refuse_damaged(error, "its checksum is wrong");
+    codec_hash(file, covered_bytes, checksum);
+    if (memcmp(checksum, file + covered_bytes, sizeof checksum) != 0) {
+        return refuse_damaged(error, "its checksum is wrong");
     }
-    return code;
+    return ERROR_OK;
 }
 
 /* Copies the name of the group or node from a backup file's header. Returns false if the name is

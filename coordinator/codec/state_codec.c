@@ -9,6 +9,10 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+/* Use the old SHA256_* functions, because OpenSSL's newer functions allocate, and so may fail. */
+#define OPENSSL_SUPPRESS_DEPRECATED
+#include <openssl/sha.h>
+
 #include "noctua.pb-c.h"
 #include "tables.h"
 
@@ -45,15 +49,25 @@ enum error_code codec_encode_state(const struct state *state, struct buffer *out
     return code;
 }
 
+void codec_hash(const void *bytes, size_t size_bytes, uint8_t hash[32]) {
+    SHA256_CTX context;
+    (void)SHA256_Init(&context);
+    (void)SHA256_Update(&context, bytes, size_bytes);
+    (void)SHA256_Final(hash, &context);
+}
+
 void codec_state_digest(const struct state *state, uint8_t digest[32]) {
+    struct buffer bytes = {0};
     struct arena arena;
     arena_init(&arena, STATE_MEMORY_MAX);
     Noctua__Snapshot snapshot;
-    if (make_snapshot(state, false, &arena, &snapshot, NULL) != ERROR_OK) {
+    if (make_snapshot(state, false, &arena, &snapshot, NULL) != ERROR_OK ||
+        bind_pack(&snapshot.base, SIZE_MAX, &bytes, NULL) != ERROR_OK) {
         /* Only a lack of memory can cause this, and a wrong digest would stop the group. */
         abort();
     }
-    bind_digest(&snapshot.base, digest);
+    codec_hash(bytes.data, bytes.size_bytes, digest);
+    buffer_finish(&bytes);
     arena_finish(&arena);
 }
 

@@ -3,7 +3,6 @@
 #include "replica/replica.h"
 
 #include <assert.h>
-#include <openssl/evp.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,6 +11,7 @@
 #include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
+#include "codec/state_codec.h"
 #include "kernel_aio.h"
 #include "log_files.h"
 #include "replica_private.h"
@@ -22,13 +22,12 @@
 #define DISK_RETRY_NEVER_MS (24 * 3600 * 1000) /* watch.c ends the process instead */
 
 uint64_t replica_node_id(const char *cluster, const char *name) {
-    uint8_t digest[EVP_MAX_MD_SIZE];
+    uint8_t digest[32];
     char text[2 * NAME_SIZE + 2];
     uint64_t id = 0;
     int length = snprintf(text, sizeof text, "%s/%s", cluster, name);
     assert(length > 0 && (size_t)length < sizeof text);
-    int hashed = EVP_Digest(text, (size_t)length, digest, NULL, EVP_sha256(), NULL);
-    assert(hashed == 1);
+    codec_hash(text, (size_t)length, digest);
     for (size_t i = 0; i < sizeof id; i++) {
         id = id << 8 | digest[i];
     }

@@ -2,10 +2,6 @@
 #include "snapshot.h"
 
 #include <assert.h>
-
-/* Use the old SHA256_* functions, because OpenSSL's newer functions allocate, and so may fail. */
-#define OPENSSL_SUPPRESS_DEPRECATED
-#include <openssl/sha.h>
 #include <string.h>
 
 #include "codec/state_codec.h"
@@ -15,18 +11,11 @@
 #define TAG_VERSION 0x08  /* field 1 */
 #define TAG_CHECKSUM 0x7a /* field 15, which noctua.proto reserves */
 
-void snapshot_hash(const void *bytes, size_t size_bytes, uint8_t hash[SNAPSHOT_HASH_BYTES]) {
-    SHA256_CTX context;
-    (void)SHA256_Init(&context);
-    (void)SHA256_Update(&context, bytes, size_bytes);
-    (void)SHA256_Final(hash, &context);
-}
-
 static void make_head(const uint8_t *snapshot, size_t size_bytes,
                       uint8_t head[SNAPSHOT_HEAD_BYTES]) {
     head[0] = TAG_CHECKSUM;
     head[1] = SNAPSHOT_HASH_BYTES;
-    snapshot_hash(snapshot + SNAPSHOT_HEAD_BYTES, size_bytes - SNAPSHOT_HEAD_BYTES, head + 2);
+    codec_hash(snapshot + SNAPSHOT_HEAD_BYTES, size_bytes - SNAPSHOT_HEAD_BYTES, head + 2);
 }
 
 enum snapshot_condition snapshot_check(const void *bytes, size_t size_bytes) {

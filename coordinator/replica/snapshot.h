@@ -20,8 +20,6 @@ enum snapshot_condition {
     SNAPSHOT_DAMAGED
 };
 
-void snapshot_hash(const void *bytes, size_t size_bytes, uint8_t hash[SNAPSHOT_HASH_BYTES]);
-
 enum snapshot_condition snapshot_check(const void *bytes, size_t size_bytes);
 
 /* Encodes the state as a snapshot into `out`, which must be empty. The errors are those of

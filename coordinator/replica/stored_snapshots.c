@@ -7,12 +7,13 @@
 #include <string.h>
 
 #include "base/log.h"
+#include "codec/state_codec.h"
 #include "replica_private.h"
 
 static struct stored_snapshot describe(const struct raft_snapshot *snapshot) {
     struct stored_snapshot stored = {.log_index = snapshot->index};
     assert(snapshot->n_bufs == 1);
-    snapshot_hash(snapshot->bufs[0].base, snapshot->bufs[0].len, stored.hash);
+    codec_hash(snapshot->bufs[0].base, snapshot->bufs[0].len, stored.hash);
     return stored;
 }
 

@@ -186,7 +186,4 @@ enum error_code bind_pack(const ProtobufCMessage *message, size_t limit_bytes, s
 enum error_code bind_check_canonical(const ProtobufCMessage *message, const void *bytes,
                                      size_t size_bytes, struct error *error);
 
-/* SHA-256 of the message's bytes. */
-void bind_digest(const ProtobufCMessage *message, uint8_t digest[32]);
-
 #endif

@@ -1,4 +1,4 @@
-/* Converts between protobuf-c's messages and bytes: parses, packs, compares and hashes them.
+/* Converts between protobuf-c's messages and bytes: parses, packs and compares them.
  *
  * A message is always packed into one block of memory. protobuf_c_message_pack_to_buffer() would
  * need no such block, but it computes the size of a nested message again at each level above it,
@@ -8,8 +8,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-
-#include <openssl/evp.h>
 
 enum error_code bind_unpack(const ProtobufCMessageDescriptor *descriptor, struct arena *arena,
                             const void *bytes, size_t size_bytes, const ProtobufCMessage **ret,
@@ -32,7 +30,6 @@ enum error_code bind_unpack(const ProtobufCMessageDescriptor *descriptor, struct
 static void pack(const ProtobufCMessage *message, void *room, size_t size_bytes) {
     size_t packed_bytes = protobuf_c_message_pack(message, room);
     assert(packed_bytes == size_bytes);
-    (void)packed_bytes;
 }
 
 enum error_code bind_pack(const ProtobufCMessage *message, size_t limit_bytes, struct buffer *out,
@@ -70,20 +67,4 @@ enum error_code bind_check_canonical(const ProtobufCMessage *message, const void
     return same ? ERROR_OK
                 : error_set(error, ERROR_PROTOCOL, "%s: not in its canonical form",
                             message->descriptor->short_name);
-}
-
-void bind_digest(const ProtobufCMessage *message, uint8_t digest[32]) {
-    size_t size = protobuf_c_message_get_packed_size(message);
-    void *bytes = malloc(size + 1); /* malloc(0) might return NULL for an empty message */
-    unsigned digest_size = 0;
-    /* Only a lack of memory can fail here, and a wrong digest would stop the whole group. */
-    if (bytes == NULL) {
-        abort();
-    }
-    pack(message, bytes, size);
-    if (EVP_Digest(bytes, size, digest, &digest_size, EVP_sha256(), NULL) != 1) {
-        abort();
-    }
-    assert(digest_size == 32);
-    free(bytes);
 }

@@ -180,7 +180,7 @@ void judge_own_snapshot(struct sim_node *node, const void *bytes, size_t size_by
         }
     }
     size_t head_bytes = state_has(state, FEATURE_CHECKSUMS) ? SNAPSHOT_HEAD_BYTES : 0;
-    snapshot_hash((const char *)bytes + head_bytes, size_bytes - head_bytes, digest);
+    codec_hash((const char *)bytes + head_bytes, size_bytes - head_bytes, digest);
     compare_digests(node, state, digest);
     free(earlier);
 }

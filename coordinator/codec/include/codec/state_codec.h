@@ -31,6 +31,9 @@ enum error_code codec_encode_state(const struct state *state, struct buffer *out
 enum error_code codec_decode_state(const void *bytes, size_t size_bytes, struct state *into,
                                    struct error *error);
 
+/* Computes SHA-256. It needs no memory, and so can't fail. */
+void codec_hash(const void *bytes, size_t size_bytes, uint8_t hash[32]);
+
 /* SHA-256 of the bytes that codec_encode_state would write. */
 void codec_state_digest(const struct state *state, uint8_t digest[32]);
 
