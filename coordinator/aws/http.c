@@ -27,19 +27,12 @@ struct aws_http {
     void *close_context;
 };
 
-enum { COPY_MAX = HTTP_CLIENT_HEADER_MAX + 5 };
-
-/* A signed request that is under way. It keeps copies of all its texts, so that it can be signed
- * and sent again. */
+/* A signed request that is under way. It keeps a copy of the keys, so that it can be signed and
+ * sent again. */
 struct call {
     struct aws_http *http;
-    struct aws_request request; /* its texts point into `copies` */
+    struct aws_request request;
     struct aws_keys keys;
-    struct copy {
-        char *bytes;
-        size_t size_bytes;
-    } copies[COPY_MAX];
-    unsigned copy_count;
     uint64_t started_boottime_ms, dated_wall_ms;
     bool again; /* the request is being sent for the second time */
     http_response_cb on_response;
@@ -102,11 +95,6 @@ static bool learn_clock(struct aws_http *http, uint64_t aws_wall_ms) {
 static void call_end(struct call *call, const struct http_response *response) {
     call->on_response(call->context, response);
     explicit_bzero(&call->keys, sizeof call->keys);
-    for (unsigned i = 0; i < call->copy_count; i++) {
-        /* The request's body may hold a web identity token. */
-        explicit_bzero(call->copies[i].bytes, call->copies[i].size_bytes);
-        free(call->copies[i].bytes);
-    }
     free(call);
 }
 
@@ -153,21 +141,6 @@ static void call_send(struct call *call) {
     explicit_bzero(&signature, sizeof signature);
 }
 
-static const char *keep(struct call *call, const char *bytes, size_t size_bytes) {
-    if (bytes == NULL) {
-        return NULL;
-    }
-    char *copy = allocate_zeroed(size_bytes + 1);
-    assert(call->copy_count < COPY_MAX);
-    memcpy(copy, bytes, size_bytes);
-    call->copies[call->copy_count++] = (struct copy){copy, size_bytes};
-    return copy;
-}
-
-static const char *keep_text(struct call *call, const char *text) {
-    return keep(call, text, text == NULL ? 0 : strlen(text));
-}
-
 void aws_http_send(struct aws_http *http, const struct aws_request *request,
                    http_response_cb on_response, void *context) {
     if (request->keys == NULL) {
@@ -181,15 +154,6 @@ void aws_http_send(struct aws_http *http, const struct aws_request *request,
     call->on_response = on_response;
     call->context = context;
     call->started_boottime_ms = clock_boottime_ms(http->clock);
-    struct http_request *copy = &call->request.http;
-    copy->method = keep_text(call, copy->method);
-    copy->url = keep_text(call, copy->url);
-    copy->body = keep(call, copy->body, copy->body_size_bytes);
-    for (unsigned i = 0; i < HTTP_CLIENT_HEADER_MAX && copy->headers[i] != NULL; i++) {
-        copy->headers[i] = keep_text(call, copy->headers[i]);
-    }
-    call->request.sign_service = keep_text(call, request->sign_service);
-    call->request.sign_region = keep_text(call, request->sign_region);
     call_send(call);
 }
 

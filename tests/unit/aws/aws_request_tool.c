@@ -87,7 +87,7 @@ int main(int argument_count, char **arguments) {
         return 2;
     }
     aws_http_send(tool.http, &signed_request, on_response, NULL);
-    buffer_finish(&url);
     uv_run(&loop, UV_RUN_DEFAULT);
+    buffer_finish(&url);
     return uv_loop_close(&loop) == 0 ? tool.status : 2;
 }

@@ -122,13 +122,12 @@ static void on_response(void *context, const struct http_response *response) {
 
 static struct outcome call_with(const char *url, bool effect, const char *header) {
     struct outcome outcome = {.count = 0};
-    /* Nothing of it is there any more when it is sent again. */
-    char body[] = "the body", address[128], keys_copy[sizeof test_keys];
+    /* The keys are overwritten before the request is sent again. */
+    char body[] = "the body", keys_copy[sizeof test_keys];
     memcpy(keys_copy, &test_keys, sizeof test_keys);
-    (void)snprintf(address, sizeof address, "%s", url);
     struct aws_request request = {
         .http = {.method = "POST",
-                 .url = address,
+                 .url = url,
                  .body = body,
                  .body_size_bytes = strlen(body),
                  .headers = {header},
@@ -142,8 +141,6 @@ static struct outcome call_with(const char *url, bool effect, const char *header
     inside_send = true;
     aws_http_send(test.http, &request, on_response, &outcome);
     inside_send = false;
-    memset(body, 'x', sizeof body - 1);
-    memset(address, 'x', sizeof address - 1);
     memset(keys_copy, 'x', sizeof keys_copy - 1);
     run_until(&test.loop, &outcome.done);
     assert_int_equal(outcome.count, 1);

@@ -40,7 +40,8 @@ enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
  * only one refusal. `owner` must not begin to close before `http` does. */
 void aws_http_share_clock(struct aws_http *http, struct aws_http *owner);
 
-/* Like http_client_send, but signs the request if it has keys. The request is copied. */
+/* Like http_client_send, but signs the request if it has keys. The keys are copied. A
+ * signed request may be sent twice, so its texts must stay valid until on_response is called. */
 void aws_http_send(struct aws_http *http, const struct aws_request *request,
                    http_response_cb on_response, void *context);
 
