@@ -73,120 +73,49 @@ enum error_code rfc2136_update_require_set(ldns_pkt *update, const struct zone_r
 }
 
 /* Makes the update replace the record sets `before` with the sets `after`, on the condition that
- * the zone still has exactly the sets `before`. */
+ * the zone still has exactly the sets `before`. Either list may be NULL. */
 static enum error_code replace_sets(ldns_pkt *update, const struct zone_records *before,
                                     const struct zone_records *after, struct error *error) {
     enum error_code code = ERROR_OK;
-    for (uint32_t i = 0; i < before->count && code == ERROR_OK; i++) {
+    for (uint32_t i = 0; before != NULL && i < before->count && code == ERROR_OK; i++) {
         code = add_set(update, REQUIRE, &before->items[i], error);
         /* Delete the old record set unless it is a CNAME, which adding the new CNAME replaces
          * anyway. In a DNSSEC-signed zone, the name server Knot loses a CNAME that the same update
          * deletes and adds, and still answers NOERROR. */
-        bool is_replaced = i < after->count && text_equal(after->items[i].type, "CNAME");
+        bool is_replaced =
+            after != NULL && i < after->count && text_equal(after->items[i].type, "CNAME");
         if (code == ERROR_OK && !is_replaced) {
             code = add_set(update, DELETE, &before->items[i], error);
         }
     }
-    for (uint32_t i = 0; i < after->count && code == ERROR_OK; i++) {
+    for (uint32_t i = 0; after != NULL && i < after->count && code == ERROR_OK; i++) {
         code = add_set(update, ADD, &after->items[i], error);
     }
     return code;
 }
 
-/* Sets *ret to a new list that holds the record set of the fence (the TXT record that marks the
- * last move), as Noctua writes it. The list is empty if `fence` is NULL. The caller must destroy
- * the list, even after an error. */
-static enum error_code make_fence(const char *name, const char *fence, struct zone_records **ret,
-                                  struct error *error) {
-    *ret = zone_records_create();
-    enum error_code code =
-        fence == NULL ? ERROR_OK : zone_fence_make(name, fence, &(*ret)->items[0], error);
-    (*ret)->count = fence != NULL && code == ERROR_OK;
-    return code;
-}
-
-/* Sets *ret to the record sets that the change expects the zone to have for the fence (the TXT
- * record that marks the last move). The sets come from change->fence_form, an exact copy from the
- * last read. Without that copy, they are built from change->fence_before in Noctua's usual
- * format. */
-static enum error_code find_old_fence(const char *name, const struct driver_change *change,
-                                      struct zone_records **ret, struct error *error) {
-    char fence[DRIVER_FENCE_MAX], form[DRIVER_FENCE_FORM_MAX];
-    if (change->fence_before == NULL || change->fence_form == NULL ||
-        change->fence_form[0] == '\0') {
-        return make_fence(name, change->fence_before, ret, error);
+enum error_code rfc2136_update_change(ldns_pkt *update, const struct zone_target *target,
+                                      const struct driver_change *change, struct error *error) {
+    ldns_rdf *name = rfc2136_name_parse(target->spec.fence_name, error);
+    if (name == NULL) {
+        return ERROR_INVALID;
     }
-    enum error_code code = zone_fence_sets(change->fence_form, ret, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
-    struct zone_records *sets = *ret;
-    bool is_expected = sets->count > 0 && zone_fence_read(sets, fence, form, NULL) == ERROR_OK &&
-                       text_equal(fence, change->fence_before);
-    for (uint32_t i = 0; i < sets->count && is_expected; i++) {
-        is_expected = zone_record_has_key(&sets->items[i], name, sets->items[i].type, "");
-    }
-    return is_expected ? ERROR_OK
-                       : error_set(error, ERROR_INVALID, "the form of the fence is of another one");
-}
-
-static enum error_code change_fence(ldns_pkt *update, const char *name_text,
-                                    const struct driver_change *change, struct error *error) {
-    char canonical[ZONE_NAME_SIZE];
-    struct zone_records *before = NULL, *after = NULL;
-    ldns_rdf *name = rfc2136_name_parse(name_text, error);
-    enum error_code code =
-        name == NULL ? ERROR_INVALID : zone_name_canonicalize(name_text, canonical, error);
-    code = code == ERROR_OK ? find_old_fence(canonical, change, &before, error) : code;
-    code = code == ERROR_OK ? make_fence(canonical, change->fence_after, &after, error) : code;
-    if (code == ERROR_OK && change->fence_before == NULL) {
+    if (change->fence_before == NULL) {
         /* The change expects that the zone has no fence (the TXT record that marks the last move)
          * yet. So require that the fence's name has no TXT record. It must have no CNAME either,
          * because a server silently ignores a new TXT record at a name that has a CNAME. */
         rfc2136_update_require(update, name, LDNS_RR_TYPE_TXT, false);
         rfc2136_update_require(update, name, LDNS_RR_TYPE_CNAME, false);
     }
-    code = code == ERROR_OK ? replace_sets(update, before, after, error) : code;
-    zone_records_destroy(before);
-    zone_records_destroy(after);
     ldns_rdf_deep_free(name);
-    return code;
-}
-
-static bool are_same_sets(const struct zone_records *a, const struct zone_records *b) {
-    bool are_same = a->count > 0 && a->count == b->count;
-    for (uint32_t i = 0; i < a->count && are_same; i++) {
-        are_same = text_equal(a->items[i].name, b->items[i].name) &&
-                   text_equal(a->items[i].type, b->items[i].type);
-    }
-    return are_same;
-}
-
-static enum error_code change_records(ldns_pkt *update, const struct driver_change *change,
-                                      struct error *error) {
-    struct zone_records *before = NULL, *after = NULL;
-    if (change->state_before == NULL || change->state_after == NULL ||
-        change->fence_before == NULL || change->fence_after == NULL) {
-        return error_set(error, ERROR_INVALID, "a move needs both states and both fences");
-    }
-    enum error_code code = zone_records_from_blob(change->state_before, &before, error);
-    code = code == ERROR_OK ? zone_records_from_blob(change->state_after, &after, error) : code;
+    struct zone_change sets;
+    enum error_code code = zone_change_read(target->spec.fence_name, change, &sets, error);
     if (code == ERROR_OK) {
-        code = are_same_sets(before, after)
-                   ? replace_sets(update, before, after, error)
-                   : error_set(error, ERROR_INVALID,
-                               "an empty or unequal set of records is never sent");
+        code = replace_sets(update, sets.fence_before, sets.fence_after, error);
     }
-    zone_records_destroy(before);
-    zone_records_destroy(after);
+    code = code == ERROR_OK ? replace_sets(update, sets.before, sets.after, error) : code;
+    zone_change_finish(&sets);
     return code;
-}
-
-enum error_code rfc2136_update_change(ldns_pkt *update, const struct zone_target *target,
-                                      const struct driver_change *change, struct error *error) {
-    bool moves = change->state_before != NULL || change->state_after != NULL;
-    enum error_code code = change_fence(update, target->spec.fence_name, change, error);
-    return code == ERROR_OK && moves ? change_records(update, change, error) : code;
 }
 
 /* Adds an edit to the update that tests the TSIG key's permissions. The edit deletes a dummy value

@@ -1,6 +1,5 @@
-/* Writes change batches and parses Route 53's replies (xml_bodies.h). A change is checked for
- * consistency here before it is sent; zone/record.c writes and parses the record sets
- * themselves. */
+/* Writes change batches and parses Route 53's replies (xml_bodies.h). zone/change.c checks a change
+ * for consistency, and zone/record.c writes and parses the record sets themselves. */
 #include "xml_bodies.h"
 
 #include <string.h>
@@ -10,72 +9,14 @@
 
 static const char NAMESPACE[] = "https://route53.amazonaws.com/doc/2013-04-01/";
 
-static void write_item(struct buffer *body, const char *action, const struct zone_record *record) {
-    buffer_append_text(body, "<Change>");
-    xml_append_element(body, "Action", action);
-    zone_record_write(record, body);
-    buffer_append_text(body, "</Change>");
-}
-
 static void write_items(struct buffer *body, const char *action,
                         const struct zone_records *records) {
     for (uint32_t i = 0; records != NULL && i < records->count; i++) {
-        write_item(body, action, &records->items[i]);
+        buffer_append_text(body, "<Change>");
+        xml_append_element(body, "Action", action);
+        zone_record_write(&records->items[i], body);
+        buffer_append_text(body, "</Change>");
     }
-}
-
-static enum error_code write_fence(struct buffer *body, const char *action,
-                                   const struct zone_target *target, const char *fence,
-                                   struct error *error) {
-    if (fence == NULL) {
-        return ERROR_OK;
-    }
-    struct zone_record record;
-    enum error_code code = zone_fence_make(target->spec.fence_name, fence, &record, error);
-    if (code == ERROR_OK) {
-        write_item(body, action, &record);
-        zone_record_finish(&record);
-    }
-    return code;
-}
-
-/* Appends the DELETE of the fence that the change expects. Route 53 deletes a record set only if
- * the request matches it exactly. So if the caller has passed the fence's record sets as they were
- * read from the zone (change->fence_form), the DELETE repeats those sets.
- *
- * Those sets are checked first, so that no other record can be deleted. They must contain the
- * expected fence, and each must be a TXT or CNAME set with the fence's DNS name. Otherwise this
- * function fails. */
-static enum error_code delete_fence(struct buffer *body, const struct zone_target *target,
-                                    const struct driver_change *change, struct error *error) {
-    const char *form = change->fence_form;
-    if (change->fence_before == NULL || form == NULL || form[0] == '\0') {
-        return write_fence(body, "DELETE", target, change->fence_before, error);
-    }
-    char name[ZONE_NAME_SIZE];
-    char fence[DRIVER_FENCE_MAX];
-    char again[DRIVER_FENCE_FORM_MAX];
-    struct zone_records *sets = NULL;
-    enum error_code code = zone_name_canonicalize(target->spec.fence_name, name, error);
-    code = code == ERROR_OK ? zone_fence_sets(form, &sets, error) : code;
-    if (code != ERROR_OK) {
-        return code;
-    }
-    bool is_expected_form = sets->count > 0 &&
-                            zone_fence_read(sets, fence, again, error) == ERROR_OK &&
-                            strcmp(fence, change->fence_before) == 0;
-    for (uint32_t i = 0; i < sets->count && is_expected_form; i++) {
-        const struct zone_record *set = &sets->items[i];
-        is_expected_form = zone_type_blocks_fence(set->type) &&
-                           zone_record_has_key(set, name, set->type, set->set_identifier);
-    }
-    if (!is_expected_form) {
-        code = error_set(error, ERROR_INVALID, "the form of the fence is of another one");
-    } else {
-        write_items(body, "DELETE", sets);
-    }
-    zone_records_destroy(sets);
-    return code;
 }
 
 static size_t value_characters(const struct zone_records *records) {
@@ -94,106 +35,67 @@ static size_t fence_characters(const struct driver_change *change) {
     return usual + (form > usual ? form : usual);
 }
 
-/* Checks the record sets that a change deletes (`before`) and creates (`after`). The two lists must
- * have the same names, types and set identifiers, must not be empty, must not include the fence's
- * record, and must fit into one batch. */
-static enum error_code check_states(const struct zone_records *before,
-                                    const struct zone_records *after,
-                                    const struct zone_target *target,
-                                    const struct driver_change *change, struct error *error) {
-    if (before->count == 0 || before->count != after->count) {
-        return error_set(error, ERROR_INVALID, "an empty or unequal set of records is never sent");
-    }
-    char fence_name[ZONE_NAME_SIZE];
-    enum error_code code = zone_name_canonicalize(target->spec.fence_name, fence_name, error);
-    for (uint32_t i = 0; i < before->count && code == ERROR_OK; i++) {
-        const struct zone_record *a = &before->items[i], *b = &after->items[i];
-        if (strcmp(a->name, b->name) != 0 || strcmp(a->type, b->type) != 0 ||
-            strcmp(a->set_identifier, b->set_identifier) != 0) {
-            code = error_set(error, ERROR_INVALID, "record %.150s %s is only in one of the states",
-                             a->name, a->type);
-        } else if (zone_record_has_key(a, fence_name, "TXT", a->set_identifier)) {
-            code = error_set(error, ERROR_INVALID, "the fence %.150s can't be a record of a move",
-                             a->name);
+/* Checks that the change's records don't include the fence's record, that they fit into one batch,
+ * and that Route 53 accepts the comment. */
+static enum error_code check_batch(const struct driver_change *change,
+                                   const struct zone_change *sets, struct error *error) {
+    for (uint32_t i = 0; sets->before != NULL && i < sets->before->count; i++) {
+        const struct zone_record *set = &sets->before->items[i];
+        if (zone_record_has_key(set, sets->fence_after->items[0].name, "TXT",
+                                set->set_identifier)) {
+            return error_set(error, ERROR_INVALID, "the fence %.150s can't be a record of a move",
+                             set->name);
         }
     }
-    if (code == ERROR_OK &&
-        value_characters(before) + value_characters(after) + fence_characters(change) >
-            ROUTE53_VALUE_CHARACTERS_MAX) {
-        code = error_set(error, ERROR_LIMIT, "more than %d characters of values in one change",
+    if (value_characters(sets->before) + value_characters(sets->after) + fence_characters(change) >
+        ROUTE53_VALUE_CHARACTERS_MAX) {
+        return error_set(error, ERROR_LIMIT, "more than %d characters of values in one change",
                          ROUTE53_VALUE_CHARACTERS_MAX);
     }
-    return code;
+    if (strlen(change->comment) > ROUTE53_COMMENT_MAX ||
+        !text_is_utf8(change->comment, strlen(change->comment))) {
+        return error_set(error, ERROR_INVALID, "a comment over %d characters", ROUTE53_COMMENT_MAX);
+    }
+    return ERROR_OK;
 }
 
-static enum error_code load_states(const struct zone_target *target,
-                                   const struct driver_change *change,
-                                   struct zone_records **ret_before,
-                                   struct zone_records **ret_after, struct error *error) {
-    if ((change->state_before == NULL) != (change->state_after == NULL)) {
-        return error_set(error, ERROR_INVALID, "a change has both states or none");
-    }
-    if (change->fence_after == NULL &&
-        (change->fence_before == NULL || change->state_before != NULL)) {
-        return error_set(error, ERROR_INVALID, "a change without a fence deletes that fence alone");
-    }
-    if (change->state_before == NULL) {
+static enum error_code write_batch(const struct zone_change *sets, const char *comment,
+                                   struct buffer *ret_body, struct error *error) {
+    struct buffer body = {.limit_bytes = ROUTE53_REQUEST_SIZE_MAX};
+    buffer_append_format(&body,
+                         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
+                         "<ChangeResourceRecordSetsRequest xmlns=\"%s\"><ChangeBatch>",
+                         NAMESPACE);
+    xml_append_element(&body, "Comment", comment);
+    buffer_append_text(&body, "<Changes>");
+    write_items(&body, "DELETE", sets->fence_before);
+    write_items(&body, "DELETE", sets->before);
+    write_items(&body, "CREATE", sets->fence_after);
+    write_items(&body, "CREATE", sets->after);
+    buffer_append_text(&body, "</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>");
+    if (!body.failed) {
+        *ret_body = body;
         return ERROR_OK;
     }
-    if (change->fence_before == NULL) {
-        return error_set(error, ERROR_INVALID, "the service has no fence, and a move needs one");
-    }
-    enum error_code code = zone_records_from_blob(change->state_before, ret_before, error);
-    if (code == ERROR_OK) {
-        code = zone_records_from_blob(change->state_after, ret_after, error);
-    }
-    return code == ERROR_OK ? check_states(*ret_before, *ret_after, target, change, error) : code;
+    bool lacks_memory = body.out_of_memory;
+    buffer_finish(&body);
+    return lacks_memory ? error_set(error, ERROR_NO_MEMORY, "out of memory")
+                        : error_set(error, ERROR_LIMIT, "a change of more than %zu bytes",
+                                    ROUTE53_REQUEST_SIZE_MAX);
 }
 
 enum error_code route53_write_change(const struct zone_target *target,
                                      const struct driver_change *change, struct buffer *ret_body,
                                      struct error *error) {
-    struct zone_records *before = NULL, *after = NULL;
-    struct buffer body = {.limit_bytes = ROUTE53_REQUEST_SIZE_MAX};
-    enum error_code code = load_states(target, change, &before, &after, error);
-    if (code == ERROR_OK && (strlen(change->comment) > ROUTE53_COMMENT_MAX ||
-                             !text_is_utf8(change->comment, strlen(change->comment)))) {
-        code = error_set(error, ERROR_INVALID, "a comment over %d characters", ROUTE53_COMMENT_MAX);
+    if (change->fence_after == NULL &&
+        (change->fence_before == NULL || change->state_before != NULL)) {
+        return error_set(error, ERROR_INVALID, "a change without a fence deletes that fence alone");
     }
-    if (code != ERROR_OK) {
-        goto cleanup;
-    }
-    buffer_append_format(&body,
-                         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"
-                         "<ChangeResourceRecordSetsRequest xmlns=\"%s\"><ChangeBatch>",
-                         NAMESPACE);
-    xml_append_element(&body, "Comment", change->comment);
-    buffer_append_text(&body, "<Changes>");
-    code = delete_fence(&body, target, change, error);
-    if (code != ERROR_OK) {
-        goto cleanup;
-    }
-    write_items(&body, "DELETE", before);
-    code = write_fence(&body, "CREATE", target, change->fence_after, error);
-    if (code != ERROR_OK) {
-        goto cleanup;
-    }
-    write_items(&body, "CREATE", after);
-    buffer_append_text(&body, "</Changes></ChangeBatch></ChangeResourceRecordSetsRequest>");
-    if (body.out_of_memory) {
-        code = error_set(error, ERROR_NO_MEMORY, "out of memory");
-    } else if (body.failed) {
-        code = error_set(error, ERROR_LIMIT, "a change of more than %zu bytes",
-                         ROUTE53_REQUEST_SIZE_MAX);
-    } else {
-        *ret_body = body;
-        buffer_init(&body, 0);
-    }
-
-cleanup:
-    buffer_finish(&body);
-    zone_records_destroy(before);
-    zone_records_destroy(after);
+    struct zone_change sets;
+    enum error_code code = zone_change_read(target->spec.fence_name, change, &sets, error);
+    code = code == ERROR_OK ? check_batch(change, &sets, error) : code;
+    code = code == ERROR_OK ? write_batch(&sets, change->comment, ret_body, error) : code;
+    zone_change_finish(&sets);
     return code;
 }
 

@@ -1,5 +1,6 @@
 driver_sources += files(
   'answers.c',
+  'change.c',
   'compare.c',
   'desired.c',
   'destinations.c',

@@ -133,4 +133,16 @@ enum error_code zone_fence_read(struct zone_records *sets, char ret_fence[DRIVER
 enum error_code zone_fence_sets(const char *form, struct zone_records **ret_sets,
                                 struct error *error);
 
+/* The record sets that a change deletes and creates (change.c). A list is NULL if the change has no
+ * such part. `before` and `after` have the same record sets in the same order. */
+struct zone_change {
+    struct zone_records *fence_before, *fence_after, *before, *after;
+};
+
+/* Converts a change into record sets. Fails with ERROR_INVALID if the change contradicts itself.
+ * The caller must call zone_change_finish, also after a failure. */
+enum error_code zone_change_read(const char *fence_name, const struct driver_change *change,
+                                 struct zone_change *ret, struct error *error);
+void zone_change_finish(struct zone_change *sets);
+
 #endif
