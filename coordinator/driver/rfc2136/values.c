@@ -103,12 +103,7 @@ enum error_code rfc2136_value_parse(const char *text, ldns_rr *record, struct er
 static void write_string(const uint8_t *string, struct buffer *to) {
     buffer_append_text(to, "\"");
     for (size_t i = 1; i <= string[0]; i++) {
-        uint8_t byte = string[i];
-        if (byte < ' ' || byte > '~' || byte == '"' || byte == '\\') {
-            buffer_append_format(to, "\\%03o", byte);
-        } else {
-            buffer_append(to, &byte, 1);
-        }
+        zone_append_txt_byte(to, string[i]);
     }
     buffer_append_text(to, "\"");
 }

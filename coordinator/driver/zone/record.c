@@ -45,51 +45,33 @@ static const struct field field_table[] = {
     FIELD(NULL, "HealthCheckId", health_check_id),
 };
 
-/* A DNS name that is being built. The buffer has a fixed size, so that no allocation can fail. */
-struct name_writer {
-    char text[ZONE_NAME_SIZE];
-    size_t length;
-    bool full;
-};
-
-static void write_name(struct name_writer *name, const char *text, size_t length) {
-    /* Leave room for the trailing dot and the NUL. */
-    size_t room = sizeof name->text - 2 - name->length;
-    name->full = name->full || length > room;
-    if (!name->full) {
-        memcpy(name->text + name->length, text, length);
-        name->length += length;
-    }
-}
-
 enum error_code zone_name_canonicalize(const char *text, char to[ZONE_NAME_SIZE],
                                        struct error *error) {
-    struct name_writer name = {.length = 0};
+    enum { LENGTH_MAX = ZONE_NAME_SIZE - 2 }; /* leaves room for the trailing dot and the NUL */
+    char name[LENGTH_MAX + sizeof "\\ooo"];   /* has room for the byte that exceeds the limit */
+    int length = 0;
     bool label_empty = true, ok = text[0] != '\0';
-    for (const char *p = text; *p != '\0' && ok;) {
-        char escape[8];
+    for (const char *p = text; *p != '\0' && ok && length <= LENGTH_MAX;) {
         if (*p == '.') {
             ok = !label_empty;
             label_empty = true;
             if (*++p != '\0') {
-                write_name(&name, ".", 1);
+                name[length++] = '.';
             }
             continue;
         }
         label_empty = false;
         unsigned char c = zone_next_byte(&p);
         if (isalnum(c) || c == '-' || c == '_') {
-            escape[0] = (char)tolower(c);
-            write_name(&name, escape, 1);
+            name[length++] = (char)tolower(c);
         } else {
-            (void)snprintf(escape, sizeof escape, "\\%03o", c);
-            write_name(&name, escape, 4);
+            length += snprintf(name + length, sizeof name - (size_t)length, "\\%03o", c);
         }
     }
-    if (!ok || name.full) {
+    if (!ok || length > LENGTH_MAX) {
         return error_set(error, ERROR_INVALID, "'%.100s' is not a DNS name", text);
     }
-    (void)snprintf(to, ZONE_NAME_SIZE, "%.*s.", (int)name.length, name.text);
+    (void)snprintf(to, ZONE_NAME_SIZE, "%.*s.", length, name);
     return ERROR_OK;
 }
 

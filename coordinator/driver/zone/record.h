@@ -56,6 +56,8 @@ unsigned char zone_next_byte(const char **at);
  * as one byte. Returns false at the end of the value. *quoted must be false before the first
  * call. */
 bool zone_next_txt_byte(const char **at, bool *quoted, unsigned char *ret_byte);
+/* Appends a byte of a TXT value's quoted string, as an octal escape if necessary. */
+void zone_append_txt_byte(struct buffer *to, unsigned char byte);
 
 /* Writes the canonical form of a name: lower case, with one trailing dot, and with every byte
  * outside [a-z0-9-_.] as \ooo. Fails with ERROR_INVALID if the name is empty, is too long, or

@@ -35,17 +35,21 @@ bool zone_next_txt_byte(const char **at, bool *quoted, unsigned char *ret_byte) 
     return true;
 }
 
+void zone_append_txt_byte(struct buffer *to, unsigned char byte) {
+    if (byte < ' ' || byte > '~' || byte == '"' || byte == '\\') {
+        buffer_append_format(to, "\\%03o", byte);
+    } else {
+        buffer_append(to, &byte, 1);
+    }
+}
+
 /* Appends one byte of a TXT value, escaped if necessary. `length` is the number of the value's
  * bytes that were appended before this one. A new quoted string begins after every 255 bytes. */
 static void append_quoted(struct buffer *to, size_t length, unsigned char byte) {
     if (length % TXT_STRING_MAX == 0) {
         buffer_append_text(to, length == 0 ? "\"" : "\" \"");
     }
-    if (byte < ' ' || byte > '~' || byte == '"' || byte == '\\') {
-        buffer_append_format(to, "\\%03o", byte);
-    } else {
-        buffer_append(to, &byte, 1);
-    }
+    zone_append_txt_byte(to, byte);
 }
 
 /* Appends a value from the spec. A TXT value that was written without quotes is quoted. */
