@@ -3,9 +3,7 @@
 #include "connection.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/allocate.h"
 #include "base/text.h"
@@ -150,21 +148,13 @@ static void on_resolved(const struct resolver_answer *answer, void *context) {
 
 static void on_begin(uv_timer_t *timer) {
     struct rfc2136_connection *connection = timer->data;
-    const char *server = connection->options.server, *colon = strrchr(server, ':');
     struct resolver_answer answer = {.count = 1};
-    char host[RESOLVER_NAME_SIZE];
-    uint64_t port = 0;
-    if (colon == NULL || !text_to_u64(colon + 1, 1, UINT16_MAX, &port)) {
-        fail(connection, "its address lacks a port", UV_EINVAL);
-        return;
-    }
-    int brackets = server[0] == '[';
-    (void)snprintf(host, sizeof host, "%.*s", (int)(colon - server) - 2 * brackets,
-                   server + brackets);
+    char host[URL_SIZE];
+    uint16_t port = spec_zone_server(connection->options.zone, host);
     restart_timer(connection);
-    if (resolver_parse_numeric(host, (uint16_t)port, &answer.addresses[0]) ||
-        resolver_lookup_start(connection->options.resolver, &connection->lookup, host,
-                              (uint16_t)port, on_resolved, connection, &answer.error) != ERROR_OK) {
+    if (resolver_parse_numeric(host, port, &answer.addresses[0]) ||
+        resolver_lookup_start(connection->options.resolver, &connection->lookup, host, port,
+                              on_resolved, connection, &answer.error) != ERROR_OK) {
         on_resolved(&answer, connection);
     }
 }

@@ -4,6 +4,7 @@
 #define DRIVER_RFC2136_CONNECTION_H
 
 #include "base/buffer.h"
+#include "core/spec.h"
 #include "net/resolver.h"
 
 struct rfc2136_connection;
@@ -13,7 +14,7 @@ struct rfc2136_connection;
 struct rfc2136_connection_options {
     uv_loop_t *loop;
     struct resolver *resolver;
-    const char *server; /* "HOST:PORT" or "[IPv6]:PORT"; must outlive the connection */
+    const struct spec_zone *zone; /* names the server; must outlive the connection */
     /* The timeout for resolving the host, and for connecting to each of its addresses. It also
      * limits the wait for replies: each write restarts the timer, and on_failure fires if the timer
      * expires before the caller writes again or closes the connection. Receiving a reply doesn't

@@ -285,7 +285,7 @@ static void start_call(struct call *call) {
     const struct rfc2136_connection_options options = {
         .loop = driver->options.loop,
         .resolver = driver->resolver,
-        .server = call->target.spec.server,
+        .zone = &call->target.spec,
         .timeout_ms = driver->options.request_timeout_ms,
         .on_open = send_batch,
         .on_message = on_message,
