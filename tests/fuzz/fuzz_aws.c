@@ -18,7 +18,7 @@ static void run_change(const char *body, size_t size) {
         assert(fuzz_is_tainted(&info, sizeof info));
         return;
     }
-    assert(aws_is_id(info.id, sizeof info.id - 1) && fuzz_is_utf8(info.comment));
+    assert(aws_is_id(info.id, sizeof info.id - 1));
 }
 
 static void run_error(long status, const char *body, size_t size) {

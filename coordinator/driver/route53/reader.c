@@ -384,7 +384,7 @@ static enum coverage find_coverage(const struct route53_reader *reader, uint32_t
                                    const struct route53_listing_part *page, bool listed) {
     bool whole_zone = query->name[0] == '\0' && !page->truncated;
     bool asked = strcmp(query->name, reader->names[name].text) == 0;
-    bool goes_on = page->truncated && strcmp(page->next_name, reader->names[name].text) == 0;
+    bool goes_on = page->truncated && strcmp(page->next.name, reader->names[name].text) == 0;
     bool begins_within = asked && query->type[0] != '\0';
     if (begins_within && !(reader->continued && is_same_query(query, &reader->continuation))) {
         return COVERS_NOTHING;
@@ -482,9 +482,7 @@ static void mark_done(struct route53_reader *reader, const struct route53_listin
         name->done = coverages[i] != COVERS_PART;
         if (!name->done) {
             reader->continued = true;
-            (void)TEXT_COPY(reader->continuation.name, page->next_name);
-            (void)TEXT_COPY(reader->continuation.type, page->next_type);
-            (void)TEXT_COPY(reader->continuation.identifier, page->next_identifier);
+            reader->continuation = page->next;
         } else if (strcmp(reader->continuation.name, name->text) == 0) {
             reader->continued = false;
         }

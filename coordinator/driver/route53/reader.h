@@ -23,15 +23,6 @@
 #define ROUTE53_PASS_MAX 5
 #define ROUTE53_PAGE_ITEMS "300"
 
-struct route53_query {
-    /* The DNS name at which Route 53 starts to list records, or "" for the start of the zone. */
-    char name[ZONE_NAME_SIZE];
-    /* The record type at which the list starts, or "" for the first record with that DNS name. */
-    char type[8];
-    /* The set identifier at which the list starts, or "" if the query doesn't specify one. */
-    char identifier[513];
-};
-
 struct route53_reader;
 
 /* Creates a reader. `target` must outlive it. Fails with ERROR_INVALID if the target has an

@@ -115,8 +115,6 @@ enum error_code route53_read_change_info(const char *body, size_t size_bytes,
     if (aws_is_id(id, sizeof info.id - 1) &&
         (info.insync || xml_child_equals(&document, node, "Status", "PENDING"))) {
         (void)TEXT_COPY(info.id, id);
-        /* The change's comment is only for people, so it is dropped if it is too long. */
-        (void)TEXT_COPY(info.comment, xml_child_text_or_empty(&document, node, "Comment"));
         *ret_info = info;
     } else {
         code = error_set(error, ERROR_PROTOCOL, "a reply without a ChangeInfo");
@@ -130,11 +128,11 @@ static enum error_code read_next(struct route53_listing_part *page, struct error
     const char *name = xml_child_text(&page->document, root, "NextRecordName");
     const char *type = xml_child_text(&page->document, root, "NextRecordType");
     const char *identifier = xml_child_text_or_empty(&page->document, root, "NextRecordIdentifier");
-    if (name == NULL || type == NULL || !TEXT_COPY(page->next_type, type) ||
-        !TEXT_COPY(page->next_identifier, identifier)) {
+    if (name == NULL || type == NULL || !TEXT_COPY(page->next.type, type) ||
+        !TEXT_COPY(page->next.identifier, identifier)) {
         return error_set(error, ERROR_PROTOCOL, "a truncated page that doesn't say what is next");
     }
-    return zone_name_canonicalize(name, page->next_name, error);
+    return zone_name_canonicalize(name, page->next.name, error);
 }
 
 enum error_code route53_read_listing_part(const char *body, size_t size_bytes,

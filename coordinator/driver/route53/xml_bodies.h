@@ -30,12 +30,20 @@ enum error_code route53_write_change(const struct zone_target *target,
 struct route53_change_info {
     char id[DRIVER_CHANGE_ID_MAX]; /* without "/change/" */
     bool insync;
-    char comment[ROUTE53_COMMENT_MAX * 4 + 1];
 };
 
 /* Parses a <ChangeResourceRecordSetsResponse> or a <GetChangeResponse>. */
 enum error_code route53_read_change_info(const char *body, size_t size_bytes,
                                          struct route53_change_info *ret_info, struct error *error);
+
+struct route53_query {
+    /* The DNS name at which Route 53 starts to list records, or "" for the start of the zone. */
+    char name[ZONE_NAME_SIZE];
+    /* The record type at which the list starts, or "" for the first record with that DNS name. */
+    char type[8];
+    /* The set identifier at which the list starts, or "" if the query doesn't specify one. */
+    char identifier[513];
+};
 
 /* One part of a zone's listing of records, that is, one reply to ListResourceRecordSets. Free it
  * with route53_listing_part_finish. */
@@ -43,11 +51,9 @@ struct route53_listing_part {
     struct xml_document document;
     const struct xml_node *sets; /* <ResourceRecordSets> */
     bool truncated;
-    /* If `truncated` is true, more records follow, and this is the DNS name of the next record set,
-     * in canonical form. */
-    char next_name[ZONE_NAME_SIZE];
-    char next_type[8];
-    char next_identifier[513]; /* "" if the next set has no identifier */
+    /* If `truncated` is true, more records follow, and this query fetches them. Its name is
+     * canonical. */
+    struct route53_query next;
 };
 
 enum error_code route53_read_listing_part(const char *body, size_t size_bytes,

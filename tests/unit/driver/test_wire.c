@@ -183,7 +183,6 @@ TEST(test_change_info) {
     assert_int_equal(read_info(INFO("/change/C2682N5HXP0BZ4", "PENDING"), &info), ERROR_OK);
     assert_string_equal(info.id, "C2682N5HXP0BZ4");
     assert_false(info.insync);
-    assert_string_equal(info.comment, "c & d");
     assert_int_equal(read_info(INFO("C1", "INSYNC"), &info), ERROR_OK);
     assert_true(info.insync);
     static const char *const wrong[] = {
@@ -223,9 +222,9 @@ TEST(test_pages) {
     route53_listing_part_finish(&page);
     assert_int_equal(route53_read_listing_part(first, sizeof first - 1, &page, &error), ERROR_OK);
     assert_true(page.truncated);
-    assert_string_equal(page.next_name, "\\052.x.com.");
-    assert_string_equal(page.next_type, "A");
-    assert_string_equal(page.next_identifier, "i");
+    assert_string_equal(page.next.name, "\\052.x.com.");
+    assert_string_equal(page.next.type, "A");
+    assert_string_equal(page.next.identifier, "i");
     route53_listing_part_finish(&page);
     static const char *const wrong[] = {
         PAGE(SET_A, ""),
