@@ -286,11 +286,8 @@ void in_cluster_login(const char *directory, kubernetes_connection_cb on_connect
 void kubernetes_access_get(struct kubernetes_access *access,
                            const struct kubernetes_location *place, bool refused,
                            kubernetes_connection_cb on_connection, void *context) {
-    assert(on_connection != NULL);
-    if (access->closing) {
-        const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
-        on_connection(context, &cancelled, NULL);
-    } else if (place->cluster[0] == '\0') {
+    assert(on_connection != NULL && !access->closing);
+    if (place->cluster[0] == '\0') {
         kubeconfig_login(access, place, refused, on_connection, context);
     } else if (text_equal(place->cluster, "in-cluster")) {
         in_cluster_login(IN_CLUSTER_DIRECTORY, on_connection, context);
@@ -316,15 +313,10 @@ enum error_code kubernetes_access_create(const struct capacity_options *options,
     return ERROR_OK;
 }
 
-static void on_eks_closed(void *context) {
-    struct kubernetes_access *access = context;
-    access->on_closed(access->close_context);
-    free(access);
-}
-
 static void on_plugins_closed(void *context) {
     struct kubernetes_access *access = context;
-    eks_close(access->eks, on_eks_closed, access);
+    eks_close(access->eks, access->on_closed, access->close_context);
+    free(access);
 }
 
 void kubernetes_access_close(struct kubernetes_access *access, void (*on_closed)(void *context),

@@ -38,23 +38,6 @@ static bool is_emptied_by(const json_t *object, const char *manager) {
     return false;
 }
 
-/* Returns the autoscaler in `list` that scales the workload of this `kind` whose name is `name`
- * followed by `suffix`. Returns NULL if there is none. */
-static const json_t *find_autoscaler_of(const json_t *list, const char *kind, const char *name,
-                                        const char *suffix) {
-    size_t i;
-    const json_t *autoscaler;
-    json_array_foreach(json_object_get(list, "items"), i, autoscaler) {
-        const json_t *target = part_of(autoscaler, "spec", "scaleTargetRef");
-        const char *scaled = json_member_text(target, "name");
-        if (text_equal(json_member_text(target, "kind"), kind) && text_starts_with(scaled, name) &&
-            text_equal(scaled + strlen(name), suffix)) {
-            return autoscaler;
-        }
-    }
-    return NULL;
-}
-
 /* Returns the controller among the ownerReferences of `json`, or NULL. Owners that aren't marked as
  * the controller are ignored, because they only matter for garbage collection. */
 static const json_t *find_controller(const json_t *json) {
@@ -79,13 +62,14 @@ static void check_template_users(const json_t *object, const json_t *list,
                                  struct capacity_seen *seen) {
     const char *name = json_member_text(json_object_get(object, "metadata"), "name");
     if (is_emptied_by(object, "flagger") ||
-        is_flagger(find_controller(find_autoscaler_of(list, "Deployment", name, "-primary")))) {
+        is_flagger(
+            find_controller(kubernetes_find_autoscaler_of(list, "Deployment", name, "-primary")))) {
         driver_caution(seen,
                        "Flagger keeps this Deployment at 0, and sends users to other pods: write "
                        "`deployment: %.100s-primary`",
                        name);
     } else if (is_emptied_by(object, "rollouts-controller") ||
-               find_autoscaler_of(list, "Rollout", name, "") != NULL) {
+               kubernetes_find_autoscaler_of(list, "Rollout", name, "") != NULL) {
         driver_caution(seen,
                        "an Argo Rollout runs the pods that serve, and this Deployment is only "
                        "their template: scale the Rollout in a `before_switch` runbook instead");

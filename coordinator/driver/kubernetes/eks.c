@@ -98,6 +98,23 @@ static uint64_t now_ms(const struct eks *eks) {
     return clock_boottime_ms(eks->clock);
 }
 
+static void on_part_ended(void *context) {
+    struct eks *eks = context;
+    if (--eks->open_count > 0) {
+        return;
+    }
+    while (eks->entries != NULL) {
+        struct entry *entry = eks->entries;
+        eks->entries = entry->next;
+        assert(entry->waiters == NULL);
+        buffer_forget(&entry->authorization);
+        free(entry);
+    }
+    eks_files_destroy(eks->files);
+    eks->on_closed(eks->close_context);
+    free(eks);
+}
+
 /* --- the file of a cluster ------------------------------------------------------------------ */
 
 /* Builds the path of the file that caches the cluster's address. Clusters in two accounts may have
@@ -118,8 +135,6 @@ static void load_cluster(struct entry *entry) {
     write_path(entry, path);
     entry->has_cluster = eks_files_find(entry->owner->files, path, &entry->name, &entry->cluster);
 }
-
-static void on_part_ended(void *context);
 
 static void store_cluster(struct entry *entry, const struct eks_cluster *cluster) {
     char path[PATH_SIZE];
@@ -337,23 +352,6 @@ enum error_code eks_create(const struct capacity_options *options, struct eks **
     eks->aws = aws_client_create(options->aws);
     *ret_eks = eks;
     return ERROR_OK;
-}
-
-static void on_part_ended(void *context) {
-    struct eks *eks = context;
-    if (--eks->open_count > 0) {
-        return;
-    }
-    while (eks->entries != NULL) {
-        struct entry *entry = eks->entries;
-        eks->entries = entry->next;
-        assert(entry->waiters == NULL);
-        buffer_forget(&entry->authorization);
-        free(entry);
-    }
-    eks_files_destroy(eks->files);
-    eks->on_closed(eks->close_context);
-    free(eks);
 }
 
 void eks_close(struct eks *eks, void (*on_closed)(void *context), void *context) {

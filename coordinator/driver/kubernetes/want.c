@@ -45,18 +45,24 @@ static bool is_stateful(const json_t *object) {
     return text_equal(json_member_text(object, "kind"), "StatefulSet");
 }
 
-const json_t *kubernetes_find_autoscaler(const json_t *list, const json_t *object) {
-    const json_t *name = part_of(object, "metadata", "name");
+const json_t *kubernetes_find_autoscaler_of(const json_t *list, const char *kind, const char *name,
+                                            const char *suffix) {
     size_t i;
     const json_t *autoscaler;
     json_array_foreach(json_object_get(list, "items"), i, autoscaler) {
         const json_t *target = part_of(autoscaler, "spec", "scaleTargetRef");
-        if (json_equal(json_object_get(target, "kind"), json_object_get(object, "kind")) &&
-            json_equal(json_object_get(target, "name"), name)) {
+        const char *scaled = json_member_text(target, "name");
+        if (text_equal(json_member_text(target, "kind"), kind) && text_starts_with(scaled, name) &&
+            text_equal(scaled + strlen(name), suffix)) {
             return autoscaler;
         }
     }
     return NULL;
+}
+
+const json_t *kubernetes_find_autoscaler(const json_t *list, const json_t *object) {
+    const char *name = json_member_text(json_object_get(object, "metadata"), "name");
+    return kubernetes_find_autoscaler_of(list, json_member_text(object, "kind"), name, "");
 }
 
 /* --- the object's status --- */

@@ -53,6 +53,10 @@ enum kubernetes_part kubernetes_part_in_turn(enum capacity_aim aim, unsigned tur
 
 /* Returns the autoscaler in `list` (autoscaling/v2 or v1) that scales the object, or NULL. */
 const json_t *kubernetes_find_autoscaler(const json_t *list, const json_t *object);
+/* Returns the autoscaler in `list` that scales the workload of this `kind` whose name is `name`
+ * followed by `suffix`. Returns NULL if there is none. */
+const json_t *kubernetes_find_autoscaler_of(const json_t *list, const char *kind, const char *name,
+                                            const char *suffix);
 
 /* Fills in *ret from the reading. Returns ERROR_PROTOCOL if the object is not a Deployment or
  * StatefulSet, or if the autoscaler is malformed. */
