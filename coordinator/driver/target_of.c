@@ -145,19 +145,7 @@ static void fill_change(const struct state *state, uint32_t service, const struc
         (void)TEXT_COPY(ret->hosts[0], view->readmit);
         fill_left_out(&state->services[service], ret);
         break;
-    case STEP_SETTLE:
-    case STEP_ADOPT:
-    case STEP_SWITCH:
-    case STEP_DNS:
-    case STEP_LEASE:
-    case STEP_UNMARK:
-    case STEP_PREFER:
-    case STEP_PROMOTE:
-    case STEP_SCALE:
-    case STEP_CAPACITY:
-    case STEP_LOWER:
-    case STEP_BEFORE_SWITCH:
-    case STEP_KIND_COUNT:
+    default:
         break;
     }
 }

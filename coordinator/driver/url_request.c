@@ -260,10 +260,7 @@ static bool read_ca(struct url_request *request) {
         return false;
     }
     long size_bytes = BIO_get_mem_data(blocks, &bytes);
-    request->ca = size_bytes > 0 ? calloc((size_t)size_bytes + 1, 1) : NULL;
-    if (request->ca != NULL) {
-        memcpy(request->ca, bytes, (size_t)size_bytes); /* the bytes have no terminating zero */
-    }
+    request->ca = size_bytes > 0 ? strndup(bytes, (size_t)size_bytes) : NULL;
     BIO_free(blocks);
     return request->ca != NULL;
 }

@@ -19,11 +19,10 @@ struct operation {
     char key[LATCH_KEY_SIZE];
     char region[AWS_REGION_SIZE]; /* the bucket's region */
     bool puts;                    /* true if the current request is a PUT, false if it is a GET */
-    /* The next three members are used only by a change that replaces the fence and keeps the
+    /* The next two members are used only by a change that replaces the fence and keeps the
      * keyword (EVICT or KEEP). Such a change first reads the object, and then writes it back with
      * the same keyword and with `fence_after`. It writes only if the object had the fence
-     * `fence_before`, or, if `expects_fence` is false, had no fence. */
-    bool expects_fence;
+     * `fence_before`, which is "" for no fence. */
     char fence_before[DRIVER_FENCE_MAX], fence_after[DRIVER_FENCE_MAX];
     /* The ETag that the object must have for the PUT to succeed. If it is "", the PUT succeeds only
      * if the object doesn't exist yet. */
@@ -161,9 +160,7 @@ static void handle_get_reply(struct operation *op, const struct http_response *r
         end_read(op, NULL, &reading);
         return;
     }
-    bool is_expected =
-        op->expects_fence ? text_equal(object.fence, op->fence_before) : object.fence[0] == '\0';
-    if (!is_expected) {
+    if (!text_equal(object.fence, op->fence_before)) {
         struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED};
         (void)snprintf(sent.message, sizeof sent.message, "another fence is there: %.150s",
                        object.fence);
@@ -274,8 +271,7 @@ static void send_change(struct driver *driver, const struct driver_target *targe
         put_object(op, &object);
         return;
     }
-    op->expects_fence = change->fence_before != NULL;
-    (void)TEXT_COPY(op->fence_before, op->expects_fence ? change->fence_before : "");
+    (void)TEXT_COPY(op->fence_before, change->fence_before == NULL ? "" : change->fence_before);
     (void)TEXT_COPY(op->fence_after, fence_after);
     send_request(op);
 }

@@ -44,8 +44,6 @@ static void on_kept_links_closed(uv_handle_t *handle) {
 static void on_timer_closed(uv_handle_t *handle) {
     struct mongo_op *op = handle->data;
     struct mongo_driver *driver = op->driver;
-    free(op->before);
-    free(op->after);
     free(op);
     count_closed_timer(driver);
 }
@@ -84,16 +82,15 @@ void mongo_op_answer_sent(struct mongo_op *op, enum driver_reply reply, bool ret
 }
 
 void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
-    struct error error_copy = *error;
     if (op->kind == OP_SEND || op->kind == OP_ACT) {
-        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, error_copy.message);
+        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, error->message);
         return;
     }
     release_op(op);
     if (op->kind == OP_READ) {
-        op->on_read(op->context, &error_copy, NULL);
+        op->on_read(op->context, error, NULL);
     } else {
-        op->on_look(op->context, &error_copy, NULL);
+        op->on_look(op->context, error, NULL);
     }
 }
 
@@ -313,7 +310,7 @@ static bool same_blob(const struct driver_blob *a, const struct driver_blob *b) 
 static bool is_as_expected(const struct mongo_op *op, const struct driver_reading *reading) {
     return reading->fence_present == op->expects_fence &&
            text_equal(reading->fence, op->fence_before) &&
-           (!op->has_states || same_blob(&reading->state, op->before));
+           (!op->has_states || same_blob(&reading->state, &op->before));
 }
 
 /* Returns the version number for the next config, which is above the version of the config `state`.
@@ -407,7 +404,7 @@ static void after_scan_to_send(struct mongo_op *op) {
     } else if (text_equal(op->fence_before, op->fence_after) && lacks_second_config(op, &reading)) {
         send_second_config(op, &reading.state, primary->host);
     } else {
-        send_config(op, op->has_states ? op->after : &reading.state,
+        send_config(op, op->has_states ? &op->after : &reading.state,
                     forces ? op->target.pinned : primary->host);
     }
 }
@@ -474,13 +471,6 @@ static void read_set(struct driver *base, const struct driver_target *target, co
     begin_op(base, OP_READ, &target->database, context)->on_read = on_read;
 }
 
-static struct driver_blob *copy_blob(const struct driver_blob *blob) {
-    struct driver_blob *copy = allocate_zeroed(sizeof *copy);
-    copy->size_bytes = blob->size_bytes;
-    memcpy(copy->bytes, blob->bytes, blob->size_bytes);
-    return copy;
-}
-
 static void send_change(struct driver *base, const struct driver_target *target,
                         const struct driver_change *change, driver_send_cb on_sent, void *context) {
     struct mongo_op *op = begin_op(base, OP_SEND, &target->database, context);
@@ -491,8 +481,8 @@ static void send_change(struct driver *base, const struct driver_target *target,
     (void)TEXT_COPY(op->fence_after, change->fence_after != NULL ? change->fence_after : "");
     op->has_states = change->state_before != NULL;
     if (op->has_states) {
-        op->before = copy_blob(change->state_before);
-        op->after = copy_blob(change->state_after);
+        op->before = *change->state_before;
+        op->after = *change->state_after;
     }
     op->deadline_ms = change->deadline_boottime_ms;
 }
