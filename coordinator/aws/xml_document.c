@@ -218,7 +218,7 @@ bool xml_child_equals(const struct xml_document *document, const struct xml_node
     return own != NULL && strcmp(own, text) == 0;
 }
 
-bool xml_append_escaped(struct buffer *buffer, const char *text) {
+static void append_escaped(struct buffer *buffer, const char *text) {
     /* Tabs and line ends are escaped too, because a parser may normalize them otherwise. */
     static const char *const entities[UINT8_MAX + 1] = {
         ['&'] = "&amp;",   ['<'] = "&lt;",  ['>'] = "&gt;",   ['"'] = "&quot;",
@@ -232,11 +232,10 @@ bool xml_append_escaped(struct buffer *buffer, const char *text) {
             buffer_append(buffer, p, 1);
         }
     }
-    return !buffer->failed;
 }
 
 bool xml_append_element(struct buffer *buffer, const char *name, const char *text) {
     buffer_append_format(buffer, "<%s>", name);
-    xml_append_escaped(buffer, text);
+    append_escaped(buffer, text);
     return buffer_append_format(buffer, "</%s>", name);
 }

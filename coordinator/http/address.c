@@ -23,10 +23,6 @@ static bool is_of_aws(const char *host) {
     return inet_pton(AF_INET, host, &v4) == 1 && ntohl(v4.s_addr) >> 16 == 0xa9fe;
 }
 
-bool http_host_is_local(const char *host, bool allow_link_local) {
-    return host_is_loopback(host) || (allow_link_local && is_of_aws(host));
-}
-
 enum error_code http_check_url(const char *url, bool allow_link_local, struct error *error) {
     char *scheme = NULL, *host = NULL, *user = NULL, *query = NULL, *fragment = NULL;
     enum error_code code = ERROR_OK;
@@ -41,7 +37,8 @@ enum error_code http_check_url(const char *url, bool allow_link_local, struct er
         code = error_set(error, ERROR_INVALID, "an endpoint has no user, query or fragment");
     } else if (strcmp(scheme, "http") != 0 && strcmp(scheme, "https") != 0) {
         code = error_set(error, ERROR_INVALID, "only http and https work here");
-    } else if (strcmp(scheme, "http") == 0 && !http_host_is_local(host, allow_link_local)) {
+    } else if (strcmp(scheme, "http") == 0 && !host_is_loopback(host) &&
+               !(allow_link_local && is_of_aws(host))) {
         code = error_set(error, ERROR_INVALID, "http is for this machine only, use https");
     }
     curl_free(scheme);

@@ -43,7 +43,7 @@ struct call {
     struct buffer body;
     bool started;    /* in the multi handle */
     uint64_t end_ms; /* by the loop's clock; libcurl should have ended the call before this time */
-    bool sent, too_late, too_large;
+    bool too_late;
     bool connect_only, connected;
     size_t first_bytes;
     bool has_first_bytes;
@@ -63,7 +63,6 @@ static void call_finish(struct call *call) {
         curl_multi_remove_handle(http->multi.curl, call->easy);
     }
     http->call_count--;
-    call->response.sent = call->sent;
     call->response.body = call->body.data == NULL ? "" : call->body.data;
     call->response.body_size_bytes = call->body.size_bytes;
     call->on_response(call->context, &call->response);
@@ -83,7 +82,6 @@ static size_t on_body(char *bytes, size_t unit_size, size_t unit_count, void *co
     size_t room_bytes = call->first_bytes - call->body.size_bytes;
     bool is_cut = call->first_bytes != 0 && size_bytes > room_bytes;
     if (!buffer_append(&call->body, bytes, is_cut ? room_bytes : size_bytes)) {
-        call->too_large = true;
         return size_bytes == 0 ? 1 : 0;
     }
     call->has_first_bytes = is_cut;
@@ -150,7 +148,7 @@ static int on_before_request(void *context, char *remote_ip, char *local_ip, int
         call->too_late = true;
         return CURL_PREREQFUNC_ABORT;
     }
-    call->sent = true;
+    call->response.sent = true;
     return CURL_PREREQFUNC_OK;
 }
 
@@ -195,10 +193,10 @@ static void call_conclude(struct call *call, CURLcode result) {
         error_set(error, ERROR_TIMEOUT, "the deadline passed before the request could leave");
     } else if (call->body.out_of_memory) {
         error_set(error, ERROR_NO_MEMORY, "no memory for the reply");
-    } else if (call->too_large) {
+    } else if (call->body.failed) {
         error_set(error, ERROR_LIMIT, "the reply is larger than %zu bytes",
                   HTTP_CLIENT_RESPONSE_MAX);
-    } else if (is_long_header(result, call->sent)) {
+    } else if (is_long_header(result, call->response.sent)) {
         error_set(error, ERROR_LIMIT, "a header of the reply is too long");
     } else if (result != CURLE_OK && !call->has_first_bytes) {
         call->response.failure = http_tls_failure(call->easy, result, call->connected);

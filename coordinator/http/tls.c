@@ -8,6 +8,7 @@
 
 #include <openssl/x509_vfy.h>
 
+#include "base/host.h"
 #include "base/text.h"
 
 #define HOST_SIZE 512
@@ -100,8 +101,7 @@ static bool set_proxy(CURL *easy, const char *proxy, const char *host) {
         return curl_easy_setopt(easy, CURLOPT_PROXY, proxy) == CURLE_OK &&
                curl_easy_setopt(easy, CURLOPT_NOPROXY, "") == CURLE_OK;
     }
-    return !http_host_is_local(host, false) ||
-           curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK;
+    return !host_is_loopback(host) || curl_easy_setopt(easy, CURLOPT_PROXY, "") == CURLE_OK;
 }
 
 enum error_code http_tls_apply(CURL *easy, const struct http_request *request,

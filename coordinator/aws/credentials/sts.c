@@ -171,12 +171,13 @@ static void post(struct aws_http *http, const struct sts_regions *regions,
 void sts_assume_role(struct aws_http *http, const struct sts_regions *regions,
                      const struct aws_keys *keys, const struct sts_role *role,
                      credential_cb on_result, void *context) {
-    char duration[16];
-    (void)snprintf(duration, sizeof duration, "%d", STS_DURATION_S);
     const struct aws_parameter parameters[] = {
-        {"Action", "AssumeRole"},      {"Version", "2011-06-15"},
-        {"RoleArn", role->role_arn},   {"RoleSessionName", role->session_name},
-        {"DurationSeconds", duration}, {"ExternalId", role->external_id},
+        {"Action", "AssumeRole"},
+        {"Version", "2011-06-15"},
+        {"RoleArn", role->role_arn},
+        {"RoleSessionName", role->session_name},
+        {"DurationSeconds", STS_DURATION_S},
+        {"ExternalId", role->external_id},
     };
     /* ExternalId is the last parameter so that it can be left out, because STS refuses an empty
      * value. */

@@ -7,7 +7,7 @@
 #include "base/aws_partition.h"
 #include "aws/credential.h"
 
-#define STS_DURATION_S 3600
+#define STS_DURATION_S "3600"
 #define STS_REGION_MAX 3
 
 /* The regions whose STS is called. If the call in one region fails or times out, the next region is

@@ -55,9 +55,7 @@ const char *xml_child_text_or_empty(const struct xml_document *document,
 bool xml_child_equals(const struct xml_document *document, const struct xml_node *node,
                       const char *name, const char *text);
 
-/* Appends `text`, with XML's five special characters, tabs and line ends escaped. */
-bool xml_append_escaped(struct buffer *buffer, const char *text);
-/* <name>text</name> */
+/* Appends <name>text</name>, with XML's five special characters, tabs and line ends escaped. */
 bool xml_append_element(struct buffer *buffer, const char *name, const char *text);
 
 #endif

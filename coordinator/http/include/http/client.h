@@ -106,8 +106,5 @@ void http_client_close(struct http_client *http, void (*on_closed)(void *context
  * services (169.254.0.0/16, fd00:ec2::/32); https:// for all. The base may have a path, no query.
  * INVALID says what is wrong, without the URL: it may hold a secret. */
 enum error_code http_check_url(const char *url, bool allow_link_local, struct error *error);
-/* Returns true for a loopback address (IPv6 in brackets) and for `localhost`. With
- * allow_link_local, also returns true for the addresses of AWS's local services. */
-bool http_host_is_local(const char *host, bool allow_link_local);
 
 #endif
