@@ -2,8 +2,6 @@
  * service or Auto Scaling group. ecs/needs.c and autoscaling/needs.c call this (place.h). */
 #include "driver/needs.h"
 
-#include <stddef.h>
-
 #include "place.h"
 
 void aws_balancer_needs(const struct needs *needs, const struct aws_location *location) {

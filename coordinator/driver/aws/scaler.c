@@ -168,9 +168,27 @@ static void fill_capacity_seen(const struct operation *op, struct capacity_seen 
                                                   : ", not started again yet");
 }
 
-/* --- operations on the same object --- */
+/* --- waiting for the quota --- */
 
-static void queue_request(struct operation *op);
+static bool has_read(const struct operation *op) {
+    return op->question == op->scaler->kind->question_count;
+}
+
+static bool is_changing(const struct operation *op) {
+    return has_read(op) && op->reading.balancers == NULL;
+}
+
+static void queue_request(struct operation *op) {
+    struct queued_request *queued = &op->queued;
+    queued->quota = (struct aws_quota){op->request.service, op->location.role, op->location.region};
+    queued->need = op->on_look != NULL ? AWS_NEED_LOOK
+                   : is_changing(op)   ? AWS_NEED_CHANGE
+                                       : AWS_NEED_READ_FOR_CHANGE;
+    queued->begun_ms = op->begun_ms;
+    request_queue_add(op->scaler->queue, queued);
+}
+
+/* --- operations on the same object --- */
 
 static void find_account(const struct operation *op, char ret[AWS_ACCOUNT_SIZE]) {
     const char *role = op->location.role;
@@ -276,14 +294,6 @@ static void end_accepted(struct operation *op, const char *words) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_ACCEPTED};
     (void)TEXT_COPY(sent.message, words);
     end_act(op, &sent);
-}
-
-static bool has_read(const struct operation *op) {
-    return op->question == op->scaler->kind->question_count;
-}
-
-static bool is_changing(const struct operation *op) {
-    return has_read(op) && op->reading.balancers == NULL;
 }
 
 /* After a request to AWS has failed, works out what became of the operation's change: it was not
@@ -448,16 +458,6 @@ static void send_request(struct queued_request *queued) {
     struct operation *op = (struct operation *)queued;
     aws_call(op->scaler->aws, op->location.role, op->location.external_id, write_request,
              on_scaler_reply, op);
-}
-
-static void queue_request(struct operation *op) {
-    struct queued_request *queued = &op->queued;
-    queued->quota = (struct aws_quota){op->request.service, op->location.role, op->location.region};
-    queued->need = op->on_look != NULL ? AWS_NEED_LOOK
-                   : is_changing(op)   ? AWS_NEED_CHANGE
-                                       : AWS_NEED_READ_FOR_CHANGE;
-    queued->begun_ms = op->begun_ms;
-    request_queue_add(op->scaler->queue, queued);
 }
 
 static void send_next_request(struct operation *op) {

@@ -13,7 +13,6 @@
 #include <string.h>
 
 #include "core/limits.h"
-#include "driver/latch.h"
 
 #define EVICT "EVICT-"
 #define KEEP "KEEP-"

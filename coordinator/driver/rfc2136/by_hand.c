@@ -6,7 +6,6 @@
 #include "driver/by_hand.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"

@@ -187,7 +187,28 @@ static void arm_timer(struct route53 *route53) {
     }
 }
 
-static void begin_close(struct route53 *route53);
+static void on_timer_closed(uv_handle_t *handle) {
+    struct route53 *route53 = handle->data;
+    assert(route53->first == NULL);
+    zone_lookup_finish(&route53->base.lookup);
+    if (route53->on_closed != NULL) {
+        route53->on_closed(route53->close_context);
+    }
+    free(route53);
+}
+
+static void on_client_closed(void *context) {
+    struct route53 *route53 = context;
+    deliver_finished_calls(route53);
+    uv_close((uv_handle_t *)&route53->timer, on_timer_closed);
+}
+
+static void begin_close(struct route53 *route53) {
+    if (route53->aws != NULL) {
+        aws_client_close(route53->aws, on_client_closed, route53);
+        route53->aws = NULL;
+    }
+}
 
 static void run_queue(struct route53 *route53) {
     struct route53_call *call;
@@ -279,29 +300,6 @@ static void route53_prepare(struct driver *driver, const struct driver_target *t
 }
 
 /* --- creating and closing the driver --- */
-
-static void on_timer_closed(uv_handle_t *handle) {
-    struct route53 *route53 = handle->data;
-    assert(route53->first == NULL);
-    zone_lookup_finish(&route53->base.lookup);
-    if (route53->on_closed != NULL) {
-        route53->on_closed(route53->close_context);
-    }
-    free(route53);
-}
-
-static void on_client_closed(void *context) {
-    struct route53 *route53 = context;
-    deliver_finished_calls(route53);
-    uv_close((uv_handle_t *)&route53->timer, on_timer_closed);
-}
-
-static void begin_close(struct route53 *route53) {
-    if (route53->aws != NULL) {
-        aws_client_close(route53->aws, on_client_closed, route53);
-        route53->aws = NULL;
-    }
-}
 
 static void route53_close(struct driver *driver, driver_closed_cb on_closed, void *context) {
     struct route53 *route53 = (struct route53 *)driver;

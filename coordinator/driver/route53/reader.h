@@ -11,7 +11,6 @@
 #define DRIVER_ROUTE53_READER_H
 
 #include <stdbool.h>
-#include <stdint.h>
 
 #include "driver/zone_survey.h"
 #include "record.h"

@@ -1,8 +1,6 @@
 /* Provides advice for the case that a record in the zone has another type or routing policy than
  * the spec describes. The advice says what to change in the spec or in the zone, and appears in the
  * error messages of `noctuactl adopt`, which takes control of a service's records. */
-#include <string.h>
-
 #include "base/text.h"
 #include "driver/zone_records.h"
 #include "record.h"

@@ -6,11 +6,9 @@
  * c-ares doesn't have the replacement. */
 #define CARES_NO_DEPRECATED
 #include <ares.h>
-#include <arpa/inet.h>
 #include <arpa/nameser.h>
 #include <ctype.h>
 #include <ldns/ldns.h>
-#include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
 
