@@ -74,11 +74,10 @@ static void say_why_no_standby_helps(const struct facts *facts, uint32_t service
         concern_say(concern->text, "%s", separator);
         separator = "; ";
         uint64_t retry_ms = errors_retry_ms(state, service, r);
-        char at[CLOCK_TEXT_SIZE];
         if (capacity_is_cold(state, service, r) && state->time_ms < retry_ms) {
-            concern_say(
-                concern->text, "%s failed to start, so errors don't raise it again before %s",
-                document_region_name(state, r), document_clock_or_date(facts, retry_ms, at));
+            concern_say(concern->text,
+                        "%s failed to start, so errors don't raise it again before %s",
+                        document_region_name(state, r), CLOCK_OR_DATE_OF(facts, retry_ms));
         } else if (votes_say_alive(state, service, r)) {
             document_say_errors(facts, service, r, concern->text);
         } else {

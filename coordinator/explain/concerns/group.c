@@ -67,7 +67,6 @@ bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern
     struct quorum quorum = facts_quorum(facts, NONE_INDEX);
     uint64_t age_ms = facts_age_ms(facts);
     uint32_t after_ms = facts->page_after.no_quorum_ms;
-    char age[DURATION_TEXT_SIZE];
     bool is_due = age_ms != UINT64_MAX && age_ms >= after_ms;
     if (!is_due && !facts_lacks_quorum(facts)) {
         return false;
@@ -77,7 +76,7 @@ bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern
         concern_say(concern->text, "since %s began", facts->node);
     } else {
         concern->since_wall_ms = facts->wall_ms > age_ms ? facts->wall_ms - age_ms : 0;
-        concern_say(concern->text, "for %s", document_duration(age_ms, age));
+        concern_say(concern->text, "for %s", DURATION_OF(age_ms));
     }
     concern_say(concern->text,
                 ": %s sees %" PRIu32 " of %" PRIu32 " nodes. Nothing moves by itself, "
@@ -292,10 +291,8 @@ static void describe_override(const struct facts *facts, const struct override *
                               struct concern *concern) {
     bool of_all = override->service[0] == '\0';
     bool of_region = override->region[0] != '\0';
-    char until[CLOCK_TEXT_SIZE] = "somebody ends it";
-    if (override->until_ms != 0) {
-        (void)document_clock_or_date(facts, override->until_ms, until);
-    }
+    const char *until =
+        override->until_ms == 0 ? "somebody ends it" : CLOCK_OR_DATE_OF(facts, override->until_ms);
     concern->since_wall_ms = override->wall_ms;
     concern_say(concern->text, "%s%s%s%sby %s until %s", override->region,
                 of_region && of_all ? ", " : "", of_all ? "all services" : "",

@@ -244,12 +244,12 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
     }
     say_moving(facts, service, concern);
     concern_advise(concern, ADVICE(watch, s->name));
-    char began[CLOCK_TEXT_SIZE], result[NAME_SIZE];
+    char result[NAME_SIZE];
     (void)snprintf(result, sizeof result, " (%s)", execution_result_text(execution->result));
     concern_say(concern->page, "%s %s to %s%s: %s. It began at %s", s->name,
                 just_ended ? "has ended its move" : "is moving", to,
                 just_ended ? result : ", and you are paged if that fails", concern->text,
-                document_clock(execution->start_wall_ms, began));
+                CLOCK_OF(execution->start_wall_ms));
     return true;
 }
 

@@ -115,7 +115,6 @@ static bool say_lost_majority(const struct facts *facts, const struct outage *ou
 static uint32_t say_later_move(const struct facts *facts, const struct outage *outage,
                                char details[CONCERN_TEXT_SIZE]) {
     struct held_move held;
-    char at[CLOCK_TEXT_SIZE];
     if (!held_move_find(facts, outage->service, &held) || held.is_open ||
         move_needs_person(&facts->state->services[outage->service])) {
         return OUTLOOK_STAYS;
@@ -129,7 +128,7 @@ static uint32_t say_later_move(const struct facts *facts, const struct outage *o
     if (held.hold_count == 0) {
         return OUTLOOK_ANY_MOMENT;
     }
-    concern_say(details, ". After %s, it ", document_clock_or_date(facts, held.end_ms, at));
+    concern_say(details, ". After %s, it ", CLOCK_OR_DATE_OF(facts, held.end_ms));
     held_move_say(facts->state, &held, details);
     return OUTLOOK_AFTER_HOLD;
 }
@@ -207,7 +206,7 @@ static void say_what_comes_next(const struct facts *facts, const struct outage *
 void concern_describe_outage(const struct facts *facts, const struct outage *outage,
                              struct concern *concern) {
     struct countdown countdown;
-    char details[CONCERN_TEXT_SIZE] = "", evidence[CONCERN_TEXT_SIZE] = "", at[CLOCK_TEXT_SIZE];
+    char details[CONCERN_TEXT_SIZE] = "", evidence[CONCERN_TEXT_SIZE] = "";
     begin_outage_texts(facts, outage, concern);
     if (countdown_of_outage(facts, outage, &countdown)) {
         say_what_comes_next(facts, outage, &countdown, concern);
@@ -220,8 +219,7 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
         concern->moves_wall_ms = facts->wall_ms + countdown.soonest_ms;
         /* A page may be read minutes after it was sent. */
         if (countdown.event == COUNTDOWN_MOVES && countdown.soonest_ms > 0) {
-            concern_say(details, ". It can be stopped until %s",
-                        document_clock(concern->moves_wall_ms, at));
+            concern_say(details, ". It can be stopped until %s", CLOCK_OF(concern->moves_wall_ms));
         }
     } else {
         say_why_service_stays(facts, outage, concern, details);
@@ -364,7 +362,6 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     const struct state *state = facts->state;
     const char *name = state->services[service].name;
     struct held_move move;
-    char at[CLOCK_TEXT_SIZE];
     if (!held_move_find(facts, service, &move) || move.end_ms == 0 ||
         move.end_ms > facts->wall_ms + state->spec.services[service].policy.confirm_ms) {
         return false;
@@ -375,7 +372,7 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     concern->moves_wall_ms = move.end_ms;
     concern_say(concern->text, "the %s ends at %s. Then the service ",
                 move.last == NULL ? "cooldown" : override_kind_text(move.last->kind),
-                document_clock_or_date(facts, move.end_ms, at));
+                CLOCK_OR_DATE_OF(facts, move.end_ms));
     held_move_say(state, &move, concern->text);
     if (outage_url_works(&state->services[service].outage)) {
         concern_say(concern->text, ", although the public URL works");

@@ -3,7 +3,6 @@
  * late, too small or can't be listed. rows.h describes how these functions are called. */
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "base/advice.h"
 #include "base/text.h"
@@ -30,13 +29,6 @@
 /* One failed attempt to list the backups in S3 is no reason to wake a person. So the alarm is only
  * sent once listing has failed for this long. */
 #define UNREAD_PAGE_AFTER_MS (15 * 60 * 1000)
-
-#define NUMBER_SIZE 24
-
-static const char *number_text(uint64_t number, char text[NUMBER_SIZE]) {
-    (void)snprintf(text, NUMBER_SIZE, "%" PRIu64, number);
-    return text;
-}
 
 /* Returns the words for what the failure of `before_switch` has done to the run's move. A failover
  * or an undo may continue without the runbook. Until that is decided, or if the state no longer
@@ -86,13 +78,12 @@ static const struct run_step *say_run_step(const struct state *state, const stru
 static bool waits_for_node(const struct facts *facts, const struct run *run,
                            struct concern *concern) {
     const struct node *silent = run->phase == RUN_OPEN ? run_silent_node(facts->state, run) : NULL;
-    char number[NUMBER_SIZE];
     if (silent == NULL) {
         return false;
     }
     const struct run_step *step = say_run_step(facts->state, run, concern);
     concern_say(concern->text, "%s is silent; the program may still run there", silent->name);
-    concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
+    concern_advise(concern, ADVICE(runs, DIGITS_OF(run->number)));
     concern->page_after_ms = WAITS_PAGE_AFTER_MS;
     concern->news = step->started_wall_ms;
     return true;
@@ -101,8 +92,6 @@ static bool waits_for_node(const struct facts *facts, const struct run *run,
 bool concern_run_waits(const struct facts *facts, uint32_t index, struct concern *concern) {
     assert(index < facts->state->run_count);
     const struct run *run = &facts->state->runs[index];
-    char number[NUMBER_SIZE];
-    char step[NUMBER_SIZE];
     char question[RUN_TEXT_SIZE];
     if (!run_waits_for_person(run)) {
         return waits_for_node(facts, run, concern);
@@ -114,10 +103,9 @@ bool concern_run_waits(const struct facts *facts, uint32_t index, struct concern
     if (is_question && run_needs_other_approver(run, current, run->actor)) {
         concern_say(concern->text, " (somebody other than %s must approve)", run->actor);
     }
-    (void)number_text(run->number, number);
-    concern_advise(concern, is_question
-                                ? ADVICE(runs_approve, number, number_text(run->step + 1, step))
-                                : ADVICE(runs, number));
+    const char *number = DIGITS_OF(run->number);
+    concern_advise(concern, is_question ? ADVICE(runs_approve, number, DIGITS_OF(run->step + 1))
+                                        : ADVICE(runs, number));
     concern->since_wall_ms = run->asked_wall_ms;
     concern->page_after_ms = WAITS_PAGE_AFTER_MS;
     concern->news = run->asked_wall_ms;
@@ -138,7 +126,6 @@ static bool has_run_again(const struct state *state, const struct run *run) {
 
 bool concern_run_failed(const struct facts *facts, uint32_t index, struct concern *concern) {
     const struct run *run = &facts->state->runs[index];
-    char number[NUMBER_SIZE];
     if (run->phase != RUN_STOPPED || run->step_count == 0 || concern->service == NONE_INDEX ||
         facts->wall_ms >= run->ended_wall_ms + FAILURE_COUNTS_MS ||
         has_run_again(facts->state, run) || run_gave_way(run)) {
@@ -147,7 +134,7 @@ bool concern_run_failed(const struct facts *facts, uint32_t index, struct concer
     const struct run_step *failed = say_run_step(facts->state, run, concern);
     concern_say(concern->text, "%s",
                 failed->detail[0] == '\0' ? "failed" : DETAIL_OF_RUN(facts, run, failed));
-    concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
+    concern_advise(concern, ADVICE(runs, DIGITS_OF(run->number)));
     concern->since_wall_ms = run->ended_wall_ms;
     concern->news = run->ended_wall_ms;
     return true;
@@ -167,7 +154,6 @@ static uint64_t agreed_wall_ms(const struct facts *facts) {
 
 bool concern_run_late(const struct facts *facts, uint32_t index, struct concern *concern) {
     const struct run *run = &facts->state->runs[index];
-    char number[NUMBER_SIZE];
     char expected[TEXT_DURATION_SIZE];
     if (!run_is_open(run) || concern->service == NONE_INDEX) {
         return false;
@@ -180,7 +166,7 @@ bool concern_run_late(const struct facts *facts, uint32_t index, struct concern 
     }
     concern_say(concern->text, "%s runs for over %s", run->runbook,
                 text_from_duration_ms(expect_ms, expected));
-    concern_advise(concern, ADVICE(runs, number_text(run->number, number)));
+    concern_advise(concern, ADVICE(runs, DIGITS_OF(run->number)));
     concern->since_wall_ms = run->begun_wall_ms + expect_ms;
     return true;
 }
@@ -211,10 +197,9 @@ bool concern_run_missed(const struct facts *facts, uint32_t service, struct conc
         if (missed_ms == 0) {
             continue;
         }
-        json_t *at = document_time(missed_ms);
+        char at[CLOCK_TEXT_SIZE];
         concern_say(concern->text, "%s%s didn't begin at %.16s UTC", count == 0 ? "" : "; ",
-                    spec->runbooks[i].name, at == NULL ? "its time," : json_string_value(at));
-        json_decref(at);
+                    spec->runbooks[i].name, clock_format_utc(missed_ms, at));
         if (count++ == 0) {
             concern_advise(concern, ADVICE(run, s->name, spec->runbooks[i].name));
         }

@@ -170,8 +170,7 @@ static json_t *ended_headline(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
     const char *to = document_region_name(state, execution->to);
-    char took[DURATION_TEXT_SIZE];
-    (void)document_duration(elapsed_ms(execution->start_wall_ms, execution->end_wall_ms), took);
+    const char *took = DURATION_OF(elapsed_ms(execution->start_wall_ms, execution->end_wall_ms));
     const struct ending ending =
         ending_of_epoch(state, state->services[story->service].name, execution->epoch);
     if (ending.kind != ENDING_NONE) {
@@ -262,9 +261,9 @@ static json_t *headline(const struct story *story) {
     }
     if (story->would_have != NULL) {
         char at[CLOCK_TEXT_SIZE];
-        (void)clock_format_utc(story->would_have->wall_ms, at);
-        return document_format("WOULD HAVE MOVED to %s at %s, in mode auto: %s",
-                               story->would_have->to, at, story->would_have->plan);
+        return document_format(
+            "WOULD HAVE MOVED to %s at %s, in mode auto: %s", story->would_have->to,
+            clock_format_utc(story->would_have->wall_ms, at), story->would_have->plan);
     }
     if (story->last != NULL) {
         return document_format("NOT MOVED: the suspicion of %s ended: %s", story->last->region,
@@ -351,13 +350,11 @@ static void choices_of_open(const struct story *story, json_t *choices) {
                              "if the old region is dead, and the runbook hasn't stopped it",
                              choices);
     } else if (run != NULL && execution->is_ruled && execution->automatic && !run->of_undo) {
-        char number[24];
-        (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
         document_offer(choices,
                        state->services[story->service].ruling.is_lost
                            ? "if the runbook hangs, let it fail now; the move goes on without it"
                            : "if the runbook hangs, let it fail now, which gives the move up",
-                       ADVICE(runs_abort, number));
+                       ADVICE(runs_abort, DIGITS_OF(run->number)));
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];

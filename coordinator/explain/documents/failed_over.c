@@ -93,8 +93,7 @@ static void say_from_region(const struct facts *facts, struct failover first,
     if (count > NAMED_MAX) {
         (void)text_append(text, OPENING_SIZE, " and %" PRIu32 " more", count - NAMED_MAX);
     }
-    char age[DURATION_TEXT_SIZE];
-    (void)document_whole_duration(elapsed_ms(first.ended_wall_ms, facts->wall_ms), age);
+    const char *age = WHOLE_DURATION_OF(elapsed_ms(first.ended_wall_ms, facts->wall_ms));
     if (first.is_down) {
         (void)text_append(text, OPENING_SIZE, " failed over %s ago to %s, and %s is still down. ",
                           age, to, first.move->from);

@@ -3,7 +3,6 @@
  * lists the keys. */
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "explain/copies.h"
 #include "explain/documents.h"
@@ -50,16 +49,15 @@ static uint64_t took_ms(const struct facts *facts, uint64_t begun_ms, uint64_t e
 static json_t *step_text(const struct run *run, uint32_t index) {
     const struct spec_run_step *step = &run->steps[index].what;
     char text[RUN_TEXT_SIZE];
-    char time[DURATION_TEXT_SIZE];
     switch (step->kind) {
     case RUN_WAIT:
-        return document_text(document_duration(step->for_ms, time));
+        return document_text(DURATION_OF(step->for_ms));
     case RUN_SCALE:
         return document_format("%s to %" PRIu32, step->text, step->copies);
     case RUN_HTTP:
-        return step->for_ms == 0 ? document_text(step->text)
-                                 : document_format("%s for %s", step->text,
-                                                   document_duration(step->for_ms, time));
+        return step->for_ms == 0
+                   ? document_text(step->text)
+                   : document_format("%s for %s", step->text, DURATION_OF(step->for_ms));
     default:
         (void)run_step_text(run, index, text);
         return document_text(text);
@@ -102,14 +100,13 @@ static json_t *run_choices(const struct facts *facts, const struct run *run) {
                                     ? facts_unsure_node(facts, run)
                                     : NULL;
     json_t *rows = json_array();
-    char number[24], step[16];
-    (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
-    (void)snprintf(step, sizeof step, "%" PRIu32, run->step + 1);
+    const char *number = DIGITS_OF(run->number);
     if (unsure != NULL) {
         document_append(rows, document_text(ADVICE(runs_retry_dead, number, unsure->name)));
         document_append(rows, document_text(ADVICE(runs_skip_dead, number, unsure->name)));
     } else if (run_waits_for_person(run) && run->phase == RUN_OPEN) {
-        document_append(rows, document_text(ADVICE(runs_approve, number, step)));
+        document_append(rows,
+                        document_text(ADVICE(runs_approve, number, DIGITS_OF(run->step + 1))));
     } else if (run->phase == RUN_ASKS) {
         document_append(rows, document_text(ADVICE(runs_retry, number)));
         document_append(rows, document_text(ADVICE(runs_skip, number)));

@@ -136,7 +136,6 @@ static json_t *window_sentence(const struct facts *facts, uint32_t service) {
     struct outage outage;
     struct countdown countdown;
     char words[CONCERN_TEXT_SIZE] = "";
-    char at[CLOCK_TEXT_SIZE];
     if (!outage_judge(facts, service, &outage)) {
         return json_null();
     }
@@ -148,7 +147,7 @@ static json_t *window_sentence(const struct facts *facts, uint32_t service) {
     countdown_say(facts->state, &countdown, words);
     uint64_t at_ms = moves_at_ms(facts, service);
     if (at_ms > facts->wall_ms) {
-        concern_say(words, ". A veto must come before %s", document_clock(at_ms, at));
+        concern_say(words, ". A veto must come before %s", CLOCK_OF(at_ms));
     }
     return document_format("The service %s.", words);
 }

@@ -116,7 +116,7 @@ char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
                       char text[BACKUP_TEXT_SIZE]) {
     const struct spec_backup *spec = verdict->spec;
     const struct backup_facts *found = &verdict->found;
-    char age[DURATION_TEXT_SIZE], every[TEXT_DURATION_SIZE];
+    char every[TEXT_DURATION_SIZE];
     char size[SIZE_TEXT_SIZE], usual[SIZE_TEXT_SIZE];
     char times[SCHEDULE_TEXT_SIZE];
     char more[SCHEDULE_TEXT_SIZE + sizeof SLOW_UPLOAD] = "";
@@ -150,8 +150,8 @@ char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
     } else {
         (void)snprintf(text, BACKUP_TEXT_SIZE,
                        "the newest is %s old and has %s (s3://%s/%.128s)%.140s",
-                       document_duration(found->age_ms, age), size_text(found->size_bytes, size),
-                       spec->bucket, found->key, more);
+                       DURATION_OF(found->age_ms), size_text(found->size_bytes, size), spec->bucket,
+                       found->key, more);
     }
     return text_clean(text);
 }
@@ -159,12 +159,12 @@ char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
 json_t *backup_warning(const struct backup_verdict *verdict) {
     const struct backup_facts *found = &verdict->found;
     const char *name = verdict->spec->name;
-    char age[DURATION_TEXT_SIZE], size[SIZE_TEXT_SIZE], larger[SIZE_TEXT_SIZE];
+    char size[SIZE_TEXT_SIZE], larger[SIZE_TEXT_SIZE];
     char cure[REASON_SIZE + 64] = "Select the backups with `suffix`, or a longer prefix in `s3`";
     if (found->selector[0] != '\0') {
         (void)snprintf(cure, sizeof cure, "To watch the larger ones, write `%s`", found->selector);
     }
-    (void)document_duration(found->larger_age_ms, age);
+    const char *age = DURATION_OF(found->larger_age_ms);
     (void)size_text(found->size_bytes, size);
     (void)size_text(found->larger_size_bytes, larger);
     switch (found->doubt) {

@@ -12,13 +12,9 @@
 static const char *offset_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
     uint64_t unit_ms = off_ms >= 600000 ? 60000 : 1000;
     uint64_t rounded_ms = (off_ms + unit_ms / 2) / unit_ms * unit_ms;
-    char whole[TEXT_DURATION_SIZE];
     /* document_duration would write one hour as "60m", so whole hours use another formatter. */
-    if (rounded_ms % 3600000 != 0) {
-        return document_duration(rounded_ms, text);
-    }
-    (void)text_copy(text, DURATION_TEXT_SIZE, text_from_duration_ms(rounded_ms, whole));
-    return text;
+    return rounded_ms % 3600000 != 0 ? document_duration(rounded_ms, text)
+                                     : text_from_duration_ms(rounded_ms, text);
 }
 
 /* Appends a phrase such as "n2's clock is 1h ahead of the others'" for each node whose clock is

@@ -114,13 +114,12 @@ struct copies_line document_copies_line(const struct facts *facts, uint32_t serv
     uint32_t wanted = capacity_wanted(state, service, capacity);
     struct copies_facts copies = facts_read_copies(facts, service, capacity, region);
     struct copies_line line = {.would_be_enough = copies.known && copies.words[0] == '\0'};
-    char duration[DURATION_TEXT_SIZE];
     char age[DURATION_TEXT_SIZE + 16] = "";
     char ready[16] = "?";
     (void)snprintf(line.limit, sizeof line.limit, "%" PRIu32, wanted);
     if (copies.read_ms != 0) {
         uint64_t age_ms = (facts->now_ms - copies.read_ms) / 1000 * 1000;
-        (void)snprintf(age, sizeof age, " (read %s ago)", document_duration(age_ms, duration));
+        (void)snprintf(age, sizeof age, " (read %s ago)", DURATION_OF(age_ms));
     }
     if (!copies.lacks_ready) {
         (void)snprintf(ready, sizeof ready, "%" PRIu32, copies.ready);
@@ -135,8 +134,7 @@ struct copies_line document_copies_line(const struct facts *facts, uint32_t serv
     } else {
         line.value = document_format("%s would serve with %s of today's %" PRIu32
                                      "%s; a move raises them, and waits %s for %" PRIu32,
-                                     name, ready, wanted, age,
-                                     document_duration(spec->ready_within_ms, duration),
+                                     name, ready, wanted, age, DURATION_OF(spec->ready_within_ms),
                                      capacity_enough(spec, wanted));
     }
     return line;

@@ -65,10 +65,8 @@ uint64_t countdown_shown_ms(const struct countdown *countdown) {
 void countdown_say_when(const struct countdown *countdown, char text[CONCERN_TEXT_SIZE]) {
     uint64_t soonest_ms = rounded_up_ms(countdown->soonest_ms);
     uint64_t latest_ms = rounded_up_ms(countdown->latest_ms);
-    char soonest[DURATION_TEXT_SIZE];
-    char latest[DURATION_TEXT_SIZE];
-    (void)document_whole_duration(soonest_ms, soonest);
-    (void)document_whole_duration(latest_ms, latest);
+    const char *soonest = WHOLE_DURATION_OF(soonest_ms);
+    const char *latest = WHOLE_DURATION_OF(latest_ms);
     if (latest_ms == 0) {
         concern_say(text, "once that is confirmed");
     } else if (soonest_ms == 0) {

@@ -5,7 +5,6 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 
 #include "base/advice.h"
 #include "base/text.h"
@@ -160,9 +159,7 @@ struct course_context {
     uint32_t service;
     const struct service *s;
     const struct execution *execution;
-    const char *from, *to; /* the names of the origin and the destination */
-    /* The length of the service's confirm window, formatted for people. */
-    char confirm[DURATION_TEXT_SIZE];
+    const char *from, *to;       /* the names of the origin and the destination */
     const struct ruling *ruling; /* NULL unless the rule has judged this move */
     enum reason reason;          /* why the move may not go on */
     struct course *course;
@@ -348,13 +345,12 @@ static const struct override *find_pause(const struct course_context *context) {
 static void say_coming_turn(const struct course_context *context) {
     const struct ruling *ruling = context->ruling;
     char *next = context->course->next;
-    char at[CLOCK_TEXT_SIZE];
     concern_say(next, "Unless that changes, ");
     say_turn(context, ruling->to);
     if (ruling->turn_ms == RULING_UNDATED) {
         concern_say(next, " when a node there reports again");
     } else {
-        concern_say(next, " at %s", document_clock_or_date(context->facts, ruling->turn_ms, at));
+        concern_say(next, " at %s", CLOCK_OR_DATE_OF(context->facts, ruling->turn_ms));
     }
     if ((context->state->spec.services[context->service].mode == MODE_ADVISE ||
          context->execution->is_turn_rejected) &&
@@ -387,16 +383,15 @@ static void describe_hold(const struct course_context *context) {
         concern_say(course->next, "has them all");
     } else if (context->reason == REASON_RETURNED ||
                (context->execution->automatic && !course->has_switched)) {
-        concern_say(course->next, "has been up for %s", context->confirm);
+        concern_say(course->next, "has been up for %s",
+                    DURATION_OF(context->state->spec.services[context->service].policy.confirm_ms));
     } else {
         concern_say(course->next, "is up");
     }
     bool awaits_death = context->reason == REASON_NO_DNS || context->reason == REASON_FEW_COPIES;
     if (awaits_death && context->ruling != NULL && context->ruling->certain_ms != 0) {
-        char at[CLOCK_TEXT_SIZE];
         concern_say(course->next, ", or at %s if %s is still down",
-                    document_clock_or_date(context->facts, context->ruling->certain_ms, at),
-                    context->from);
+                    CLOCK_OR_DATE_OF(context->facts, context->ruling->certain_ms), context->from);
     }
     if (move_is_persons_failover(context->execution)) {
         concern_say(course->next, ". Noctua never gives up a person's failover");
@@ -452,11 +447,8 @@ static uint32_t find_awaited_node(const struct course_context *context, const st
 
 static void describe_runbook(const struct course_context *context, const struct run *run) {
     struct course *course = context->course;
-    char number[24];
-    char end[CLOCK_TEXT_SIZE];
     uint32_t node = find_awaited_node(context, run);
-    (void)snprintf(number, sizeof number, "%" PRIu64, run->number);
-    advise_command(course, "The run", ADVICE(runs, number));
+    advise_command(course, "The run", ADVICE(runs, DIGITS_OF(run->number)));
     course->wait = node == NONE_INDEX ? COURSE_RUNBOOK : COURSE_PROGRAM;
     if (node != NONE_INDEX) {
         const char *name = context->state->nodes[node].name;
@@ -476,7 +468,7 @@ static void describe_runbook(const struct course_context *context, const struct 
     bool asks = !run->never_asks && (!run->of_failover || run->of_undo);
     bool is_judged_again = move_may_be_replaced(context->s) && !run->of_undo;
     concern_say(course->next, "If the runbook hasn't ended by %s, %s",
-                document_clock_or_date(context->facts, run->timed_wall_ms + run->timeout_ms, end),
+                CLOCK_OR_DATE_OF(context->facts, run->timed_wall_ms + run->timeout_ms),
                 asks              ? "it asks a person"
                 : is_judged_again ? "the step fails"
                                   : "the move goes on without it");
@@ -485,7 +477,6 @@ static void describe_runbook(const struct course_context *context, const struct 
 static void describe_capacity_wait(const struct course_context *context) {
     struct course *course = context->course;
     bool is_cold = capacity_awaits_checks(context->state, context->service);
-    char at[CLOCK_TEXT_SIZE];
     course->wait = COURSE_COPIES;
     concern_say(course->why, "%s %s", context->to,
                 reason_text(is_cold ? REASON_STARTING : REASON_COPIES));
@@ -497,7 +488,7 @@ static void describe_capacity_wait(const struct course_context *context) {
         concern_say(course->next, ". If ready_within is over first, the move stops");
     } else if (due_ms != 0) {
         concern_say(course->next, ". The wait (ready_within) ends at %s",
-                    document_clock_or_date(context->facts, due_ms, at));
+                    CLOCK_OR_DATE_OF(context->facts, due_ms));
     } else if (!context->execution->is_ruled) {
         concern_say(course->next, ", or when ready_within is over");
     }
@@ -600,7 +591,6 @@ bool course_judge(const struct facts *facts, uint32_t service, struct course *re
                                      .from = document_region_name(state, s->execution.from),
                                      .to = document_region_name(state, s->execution.to),
                                      .course = ret};
-    (void)document_duration(state->spec.services[service].policy.confirm_ms, context.confirm);
     advise_command(ret, "The choices", ADVICE(explain, s->name));
     course_say_users(state, service, ret->users);
     if (s->execution.is_ruled && s->ruling.epoch == s->execution.epoch &&

@@ -4,17 +4,15 @@
 #include "explain/open_facts.h"
 
 #include <assert.h>
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/advice.h"
 #include "base/text.h"
 #include "explain/check_doubt.h"
 #include "explain/own_words.h"
+#include "explain/words.h"
 
 #define TEXTS_MAX_BYTES ((size_t)8 * 1024 * 1024)
-#define DIGITS_SIZE 24
 #define WITHHELD "..."
 
 /* --- messages in the state --- */
@@ -22,18 +20,14 @@
 const char *own_words_of_run(const struct state *state, uint64_t number, const char *message,
                              char ret_text[REASON_SIZE]) {
     const struct run *run = state_find_run(state, number);
-    char digits[DIGITS_SIZE];
-    (void)snprintf(digits, sizeof digits, "%" PRIu64, number);
     return own_words(state, run == NULL ? NONE_INDEX : state_find_service(state, run->service),
-                     message, ADVICE(runs, digits), ret_text);
+                     message, ADVICE(runs, DIGITS_OF(number)), ret_text);
 }
 
 const char *own_words_of_step(const struct state *state, const char *service, uint64_t epoch,
                               const char *message, char ret_text[REASON_SIZE]) {
-    char digits[DIGITS_SIZE];
-    (void)snprintf(digits, sizeof digits, "%" PRIu64, epoch);
     return own_words(state, state_find_service(state, service), message,
-                     ADVICE(history, service, digits), ret_text);
+                     ADVICE(history, service, DIGITS_OF(epoch)), ret_text);
 }
 
 const char *open_facts_detail(const struct facts *facts, uint32_t service, const struct step *step,

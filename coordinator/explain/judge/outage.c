@@ -317,12 +317,10 @@ static void say_missing_votes(struct reasons *reasons) {
 static void say_override(struct reasons *reasons, enum override_kind kind, const char *region) {
     const struct override *held =
         state_override(reasons->facts->state, kind, reasons->service->name, region);
-    char age[DURATION_TEXT_SIZE];
     if (held == NULL) {
         return;
     }
-    uint64_t age_ms = elapsed_ms(held->wall_ms, reasons->facts->wall_ms);
-    (void)document_whole_duration(age_ms, age);
+    const char *age = WHOLE_DURATION_OF(elapsed_ms(held->wall_ms, reasons->facts->wall_ms));
     if (kind == OVERRIDE_MAINTENANCE) {
         concern_say(next_reason(reasons), "%.64s put %s into maintenance %s ago", held->actor,
                     region, age);
@@ -333,10 +331,9 @@ static void say_override(struct reasons *reasons, enum override_kind kind, const
 }
 
 static void say_gate_closed_until(struct reasons *reasons, enum gate gate, uint64_t end_ms) {
-    char at[CLOCK_TEXT_SIZE];
     concern_say(next_reason(reasons), "gate %s blocks the move", gate_word(gate));
     if (end_ms > reasons->facts->wall_ms && end_ms < TIME_MAX_MS) {
-        concern_say(reasons->text, " until %s", document_clock_or_date(reasons->facts, end_ms, at));
+        concern_say(reasons->text, " until %s", CLOCK_OR_DATE_OF(reasons->facts, end_ms));
     }
 }
 
@@ -418,7 +415,7 @@ static void say_failing_gate(struct reasons *reasons, enum gate gate) {
     case GATE_TARGET_HEALTHY:
         concern_say(next_reason(reasons), "%s was down a moment ago, and must stay up for %s first",
                     document_region_name(state, reasons->move.to),
-                    document_duration(state->spec.services[service].policy.confirm_ms, value));
+                    DURATION_OF(state->spec.services[service].policy.confirm_ms));
         break;
     default:
         document_gate_value(gate, &reasons->move.gates[gate], value);

@@ -68,15 +68,13 @@ static void add_long_hold(struct ready *ready, const struct spec_check *check,
         longest_ms = hold_ms > longest_ms ? hold_ms : longest_ms;
     }
     if (regions != 0 && check->critical) {
-        char hold[DURATION_TEXT_SIZE], confirm[DURATION_TEXT_SIZE];
         struct buffer line = {0};
         name_check(ready, check, regions, &line);
         buffer_append_format(&line,
                              "the alarm remembers errors for %s, longer than `confirm` (%s), so a "
                              "burst that has ended can move the service: shorten the alarm's "
                              "period, or raise `confirm`",
-                             document_duration(longest_ms, hold),
-                             document_duration(confirm_ms, confirm));
+                             DURATION_OF(longest_ms), DURATION_OF(confirm_ms));
         ready_add(ready, ROW, document_take_line(&line), LIMIT, READY_WARNING);
     }
 }

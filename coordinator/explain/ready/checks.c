@@ -86,7 +86,6 @@ static void add_check_certificate(struct ready *ready, uint32_t region) {
     const struct spec_service *spec = &facts->state->spec.services[ready->service];
     const struct report_checks *first = NULL;
     const char *node = "";
-    char time[DURATION_TEXT_SIZE];
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         const struct report_checks *checks = reported_checks(ready, n, region);
         if (checks != NULL && checks->certificate_end_wall_ms != 0 &&
@@ -106,7 +105,7 @@ static void add_check_certificate(struct ready *ready, uint32_t region) {
         spec->checks[first->certificate_check].name, document_region_name(facts->state, region),
         first->certificate_is_own ? "the client certificate on " : "a certificate of the server",
         first->certificate_is_own ? node : "", has_ended ? "has expired" : "expires in ",
-        has_ended ? "" : document_duration(end_ms - facts->wall_ms, time));
+        has_ended ? "" : DURATION_OF(end_ms - facts->wall_ms));
 }
 
 static void add_same_url(struct ready *ready, uint32_t check_index) {

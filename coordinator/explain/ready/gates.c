@@ -18,13 +18,12 @@
 /* Returns a failing gate's value, followed by the time `end_ms` at which the gate will pass again:
  * "14s, until 03:37:20 UTC (in 30 minutes)". */
 static json_t *value_with_end(const struct facts *facts, const char *value, uint64_t end_ms) {
-    char at[CLOCK_TEXT_SIZE];
     if (end_ms >= TIME_MAX_MS) {
         /* The time at which the gate will pass isn't known until the next TICK entry, so show only
          * the value. */
         return document_text(value);
     }
-    return document_format("%s, until %s", value, document_clock_or_date(facts, end_ms, at));
+    return document_format("%s, until %s", value, CLOCK_OR_DATE_OF(facts, end_ms));
 }
 
 static bool is_alive(enum opinion_value value) {
@@ -300,11 +299,10 @@ static void add_maintenance(struct ready *ready) {
     const struct service *s = &state->services[ready->service];
     const char *region = document_region_name(state, s->active);
     const struct override *held = state_override(state, OVERRIDE_MAINTENANCE, s->name, region);
-    char at[CLOCK_TEXT_SIZE];
     if (held != NULL) {
         ready_warn(ready, "maintenance", "no", "%s, until %s", region,
                    held->until_ms == 0 ? "somebody ends it"
-                                       : document_clock_or_date(ready->facts, held->until_ms, at));
+                                       : CLOCK_OR_DATE_OF(ready->facts, held->until_ms));
     }
 }
 

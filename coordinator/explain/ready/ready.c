@@ -126,12 +126,12 @@ static void add_backups(struct ready *ready) {
     for (uint32_t i = 0; i < ready->facts->state->spec.services[ready->service].backup_count; i++) {
         struct backup_verdict verdict;
         char text[BACKUP_TEXT_SIZE];
-        char age[DURATION_TEXT_SIZE], limit[DURATION_TEXT_SIZE + 8];
+        char limit[DURATION_TEXT_SIZE + 8];
         backup_judge(ready->facts, ready->service, i, &verdict);
         bool is_well =
             verdict.is_listed && !verdict.is_late && !verdict.is_small && !verdict.is_unread;
         (void)snprintf(limit, sizeof limit, "%s%s", verdict.spec->every_ms == 0 ? "due + " : "",
-                       document_duration(verdict.spec->every_ms + verdict.spec->grace_ms, age));
+                       DURATION_OF(verdict.spec->every_ms + verdict.spec->grace_ms));
         ready_add(ready, "backup",
                   document_format("%s: %s", verdict.spec->name,
                                   backup_describe(&verdict, ALARM_NONE, text)),
@@ -148,14 +148,13 @@ static void add_backups(struct ready *ready) {
 static void add_rto(struct ready *ready) {
     uint64_t rto_ms = ready->facts->state->spec.services[ready->service].rto_ms;
     char text[CONCERN_TEXT_SIZE] = "a failover serves all users in ";
-    char limit[DURATION_TEXT_SIZE];
     if (rto_ms == 0) {
         return;
     }
     struct promise promise =
         promise_of_failover(ready->facts, ready->service, ready->rehearsal->to);
     promise_say(&promise, text);
-    ready_add(ready, "rto", document_text(text), document_duration(rto_ms, limit),
+    ready_add(ready, "rto", document_text(text), DURATION_OF(rto_ms),
               ready_warn_unless(promise.sum_ms <= rto_ms));
 }
 

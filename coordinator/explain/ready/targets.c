@@ -22,7 +22,6 @@ static void add_target(struct ready *ready, const char *zone, const char *limit)
     struct target_facts target = facts_read_target(facts, ready->service, zone);
     char wrong[TARGET_LINE_SIZE];
     char what[DNS_NAME_SIZE + 8] = "mongo fence";
-    char age[DURATION_TEXT_SIZE];
     if (zone != NULL && text_equal(zone, LATCH_NAME)) {
         (void)TEXT_COPY(what, "latch object");
     } else if (zone != NULL) {
@@ -33,7 +32,7 @@ static void add_target(struct ready *ready, const char *zone, const char *limit)
     document_target_line(facts, ready->service, &target, wrong, sizeof wrong);
     ready_add(ready, what,
               right ? document_format("as it should be, read %s ago",
-                                      document_duration(facts->now_ms - target.read_ms, age))
+                                      DURATION_OF(facts->now_ms - target.read_ms))
                     : document_text(wrong),
               limit, ready_pass_if(right));
 }
@@ -127,7 +126,6 @@ static void add_latch_rights(struct ready *ready, const struct latch_facts *latc
 void ready_add_latch(struct ready *ready) {
     const struct facts *facts = ready->facts;
     struct latch_facts latch;
-    char age[DURATION_TEXT_SIZE];
     if (!spec_has_latch(&facts->state->spec.services[ready->service]) || facts->latch == NULL) {
         return;
     }
@@ -144,7 +142,7 @@ void ready_add_latch(struct ready *ready) {
                   document_format("%s, asked %s ago",
                                   latch.checks_problem[0] == '\0' ? "they can read it"
                                                                   : latch.checks_problem,
-                                  document_duration(facts->now_ms - latch.checks_ms, age)),
+                                  DURATION_OF(facts->now_ms - latch.checks_ms)),
                   "can read it", ready_pass_if(latch.checks_problem[0] == '\0'));
     }
     add_latch_records(ready, &latch);
@@ -232,7 +230,6 @@ static void add_record_health(struct ready *ready, const struct set_checks *chec
                               uint32_t region) {
     const struct facts *facts = ready->facts;
     const struct set_check *check = &checks->regions[region];
-    char age[DURATION_TEXT_SIZE];
     if (check->result == SET_CHECK_NONE) {
         return;
     }
@@ -243,8 +240,7 @@ static void add_record_health(struct ready *ready, const struct set_checks *chec
                                            : "";
     ready_add(ready, "record health",
               document_format("%s, %s, read %s ago%s", document_region_name(facts->state, region),
-                              check->words, document_duration(facts->now_ms - checks->read_ms, age),
-                              meaning),
+                              check->words, DURATION_OF(facts->now_ms - checks->read_ms), meaning),
               "passes", ready_warn_unless(!fails && check->result != SET_CHECK_UNREAD));
 }
 

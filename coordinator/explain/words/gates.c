@@ -11,11 +11,10 @@
 
 /* Formats `amount`, a gate's value or limit, as a duration or as a count, depending on the gate. */
 static void unit_text(enum gate gate, uint64_t amount, char text[GATE_TEXT_SIZE]) {
-    char duration[DURATION_TEXT_SIZE];
     if (amount == UINT64_MAX) {
         (void)text_copy(text, GATE_TEXT_SIZE, gate == GATE_COOLDOWN ? "never" : "not known");
     } else if (gate_unit(gate) == GATE_UNIT_MS) {
-        (void)text_copy(text, GATE_TEXT_SIZE, document_duration(amount, duration));
+        (void)text_copy(text, GATE_TEXT_SIZE, DURATION_OF(amount));
     } else {
         (void)snprintf(text, GATE_TEXT_SIZE, "%" PRIu64, amount);
     }

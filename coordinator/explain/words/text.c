@@ -61,6 +61,11 @@ char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
     return text;
 }
 
+char *document_digits(uint64_t number, char text[DIGITS_SIZE]) {
+    (void)snprintf(text, DIGITS_SIZE, "%" PRIu64, number);
+    return text;
+}
+
 static char *two_units(uint64_t major, const char *major_unit, uint64_t minor,
                        const char *minor_unit, char text[DURATION_TEXT_SIZE]) {
     if (minor == 0) {

@@ -81,6 +81,19 @@ char *document_clock(uint64_t wall_ms, char text[CLOCK_TEXT_SIZE]);
 char *document_clock_or_date(const struct facts *facts, uint64_t wall_ms,
                              char text[CLOCK_TEXT_SIZE]);
 
+/* Writes the number in decimal, as an argument of ADVICE needs it. Returns `text`. */
+#define DIGITS_SIZE 24
+char *document_digits(uint64_t number, char text[DIGITS_SIZE]);
+
+/* These macros call the functions above with a buffer of their own. Each result is valid until the
+ * enclosing block ends. */
+#define DURATION_OF(ms) document_duration((ms), (char[DURATION_TEXT_SIZE]){""})
+#define WHOLE_DURATION_OF(ms) document_whole_duration((ms), (char[DURATION_TEXT_SIZE]){""})
+#define CLOCK_OF(wall_ms) document_clock((wall_ms), (char[CLOCK_TEXT_SIZE]){""})
+#define CLOCK_OR_DATE_OF(facts, wall_ms)                                                           \
+    document_clock_or_date((facts), (wall_ms), (char[CLOCK_TEXT_SIZE]){""})
+#define DIGITS_OF(number) document_digits((number), (char[DIGITS_SIZE]){""})
+
 /* The gates (conditions for a move) in numbers: `total` gates apply to the move, and `passing` of
  * them pass. */
 struct gate_count {
