@@ -41,8 +41,6 @@ static const char *writes_text(uint64_t writes, char text[WRITES_TEXT_SIZE]) {
  * an estimate, because the last writes aren't known: "~94s (51s old), ~12,300 writes". */
 static void amount_text(const struct mongo_loss *loss, bool has_primary,
                         char text[LOSS_TEXT_SIZE]) {
-    char lag[DURATION_TEXT_SIZE];
-    char age[DURATION_TEXT_SIZE];
     char old[DURATION_TEXT_SIZE + 8] = "";
     char writes[WRITES_TEXT_SIZE];
     if (loss->lag_ms == UINT64_MAX || loss->age_ms == UINT64_MAX) {
@@ -50,15 +48,14 @@ static void amount_text(const struct mongo_loss *loss, bool has_primary,
         return;
     }
     if (!has_primary || loss->age_ms >= OLD_MS) {
-        (void)snprintf(old, sizeof old, " (%s old)", document_duration(loss->age_ms, age));
+        (void)snprintf(old, sizeof old, " (%s old)", DURATION_OF(loss->age_ms));
     }
     if (loss->lag_ms == 0) {
         (void)snprintf(text, LOSS_TEXT_SIZE, "none known%s", old);
         return;
     }
     (void)snprintf(text, LOSS_TEXT_SIZE, "%s%s%s%s", has_primary ? "<=" : "~",
-                   document_duration(rounded_up(loss->lag_ms), lag), old,
-                   writes_text(loss->writes, writes));
+                   DURATION_OF(rounded_up(loss->lag_ms)), old, writes_text(loss->writes, writes));
 }
 
 static json_t *loss_text(enum mongo_case kind, const struct mongo_loss *loss, bool has_primary) {
@@ -119,7 +116,6 @@ json_t *document_loss(const struct facts *facts, const struct move_preview *prev
  * write that a majority had acknowledged. "none known" is shown after a forced reconfiguration:
  * Noctua knows of no lost write, but can't promise that there was none. */
 static json_t *lost_text(const struct move *move) {
-    char lag[DURATION_TEXT_SIZE];
     char writes[WRITES_TEXT_SIZE];
     const char *risk = move->wrote_alone ? "; w:1 only" : "";
     if (move->set_case != MONGO_CASE_FORCED) {
@@ -131,7 +127,7 @@ static json_t *lost_text(const struct move *move) {
     if (move->lost_ms == 0) {
         return document_format("none known%s", risk);
     }
-    return document_format("~%s%s%s", document_duration(rounded_up(move->lost_ms), lag),
+    return document_format("~%s%s%s", DURATION_OF(rounded_up(move->lost_ms)),
                            writes_text(move->lost_writes, writes), risk);
 }
 

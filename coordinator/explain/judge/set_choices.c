@@ -139,15 +139,12 @@ static uint32_t unskippable_gates(uint32_t gates) {
 static void say_member_to_promote(const struct stuck *stuck, const struct mongo_verdict *verdict) {
     assert(verdict->member < stuck->view.facts.member_count);
     struct buffer line = {0};
-    char lag[DURATION_TEXT_SIZE] = "";
-    char age[DURATION_TEXT_SIZE] = "";
     buffer_append_format(&line, "  %s ", stuck->view.facts.members[verdict->member].host);
     if (verdict->lag_ms == UINT64_MAX || verdict->age_ms == UINT64_MAX) {
         buffer_append_text(&line, "could be promoted; its lag isn't known. ");
     } else {
         buffer_append_format(&line, "could be promoted, %s behind (%s old). ",
-                             document_duration(verdict->lag_ms, lag),
-                             document_duration(verdict->age_ms, age));
+                             DURATION_OF(verdict->lag_ms), DURATION_OF(verdict->age_ms));
     }
     document_loss_line(&stuck->view, verdict, &line);
     document_append(stuck->choices, document_take_line(&line));
@@ -199,7 +196,6 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
     bool lost = majority_is_lost(stuck);
     struct reading reading;
     struct buffer line = {0};
-    char early[DURATION_TEXT_SIZE];
     read_region_gates(stuck, region, &reading);
     if (reading.verdict.member == NONE_INDEX) {
         say_nobody_to_promote(stuck, region);
@@ -235,7 +231,7 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
         document_append(
             stuck->choices,
             document_format("  but wait another %s: until then the set may elect a primary itself",
-                            document_duration(reading.early_ms, early)));
+                            DURATION_OF(reading.early_ms)));
     }
     say_member_to_promote(stuck, &reading.verdict);
 }

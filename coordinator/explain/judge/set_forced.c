@@ -19,8 +19,6 @@ static bool has_bit(uint32_t bits, uint32_t index) {
 void document_loss_line(const struct mongo_view *view, const struct mongo_verdict *verdict,
                         struct buffer *line) {
     const struct mongo_facts *facts = &view->facts;
-    char lag[DURATION_TEXT_SIZE];
-    char ago[DURATION_TEXT_SIZE];
     char about[TEXT_ABOUT_SIZE];
     if (verdict->kind != MONGO_CASE_FORCED) {
         buffer_append_text(line, "May be lost: nothing that a majority acknowledged");
@@ -33,7 +31,7 @@ void document_loss_line(const struct mongo_view *view, const struct mongo_verdic
     } else {
         struct mongo_loss loss = mongo_loss(view, verdict->member);
         buffer_append_format(line, "May be lost: the last %s of known writes",
-                             document_duration(verdict->lag_ms, lag));
+                             DURATION_OF(verdict->lag_ms));
         if (loss.writes != UINT64_MAX) {
             buffer_append_format(line, " (%s)", text_about(loss.writes, about));
         }
@@ -45,7 +43,7 @@ void document_loss_line(const struct mongo_view *view, const struct mongo_verdic
         buffer_append_text(line, "; no primary was ever seen");
     } else {
         buffer_append_format(line, "; and what was written since a primary was last seen, %s ago",
-                             document_duration(facts->primary_age_ms, ago));
+                             DURATION_OF(facts->primary_age_ms));
     }
 }
 

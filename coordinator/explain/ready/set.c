@@ -4,7 +4,6 @@
 #include <inttypes.h>
 
 #include "base/advice.h"
-#include "base/text.h"
 #include "core/mongo_steer.h"
 #include "explain/group.h"
 #include "explain/replica_set.h"
@@ -165,17 +164,14 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
 static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
                     const struct mongo_view *view) {
     struct mongo_verdict verdict;
-    char lag[DURATION_TEXT_SIZE];
     uint32_t hold_s = mongo_hold_s(&view->facts);
     mongo_judge(mongo, view, ready->rehearsal->to, &verdict);
     if (verdict.member != NONE_INDEX && verdict.lag_ms != UINT64_MAX &&
         verdict.lag_ms > UINT64_C(1000) * hold_s) {
-        char limit[DURATION_TEXT_SIZE];
-        ready_warn(ready, "mongo lag", document_duration(UINT64_C(1000) * hold_s, limit),
+        ready_warn(ready, "mongo lag", DURATION_OF(UINT64_C(1000) * hold_s),
                    "%s lags by %s, so a primary that takes writes doesn't step down "
                    "for it, and the move would wait",
-                   view->facts.members[verdict.member].host,
-                   document_duration(verdict.lag_ms, lag));
+                   view->facts.members[verdict.member].host, DURATION_OF(verdict.lag_ms));
     }
 }
 
@@ -210,12 +206,11 @@ static void add_voters_behind(struct ready *ready, const struct mongo_facts *tod
     }
     for (uint32_t i = 0; i < view->facts.member_count; i++) {
         const struct mongo_member *member = &view->facts.members[i];
-        char lag[DURATION_TEXT_SIZE];
         if ((premise.lost >> i & 1) != 0) {
             ready_warn(ready, "mongo voter lag", "keeps up",
                        "%s lags by %s, and without %s majority writes and the move would wait "
                        "for it. Check its disk, its load and its sync source",
-                       member->host, document_duration(behind_ms(view, member, limit_ms), lag),
+                       member->host, DURATION_OF(behind_ms(view, member, limit_ms)),
                        document_region_name(ready->facts->state, ready->rehearsal->lost));
         }
     }
@@ -320,15 +315,13 @@ void ready_add_set(struct ready *ready) {
     if (mongo->write_check[0] == '\0') {
         ready_add(ready, "mongo write_check", document_text("none"), "a collection", READY_WARNING);
     } else {
-        char age[DURATION_TEXT_SIZE];
         bool has_written = view.facts.write_age_ms != MONGO_AGE_NEVER;
         bool is_fresh = has_written && view.facts.write_age_ms <= mongo->max_lag_age_ms;
         const char *trouble = view.facts.write_trouble;
-        ready_add(
-            ready, "mongo write_check",
-            document_format("%s%s%s%s",
-                            has_written ? document_duration(view.facts.write_age_ms, age) : "never",
-                            has_written ? " ago" : "", trouble[0] == '\0' ? "" : ", ", trouble),
-            "w:majority", ready_warn_unless(is_fresh));
+        ready_add(ready, "mongo write_check",
+                  document_format(
+                      "%s%s%s%s", has_written ? DURATION_OF(view.facts.write_age_ms) : "never",
+                      has_written ? " ago" : "", trouble[0] == '\0' ? "" : ", ", trouble),
+                  "w:majority", ready_warn_unless(is_fresh));
     }
 }
