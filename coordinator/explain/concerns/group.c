@@ -23,11 +23,9 @@
 /* Appends to `text` the names of the nodes from which this node doesn't hear, with the string
  * `before` in front of the list. Appends nothing if this node hears from all nodes. */
 static void say_silent_nodes(const struct facts *facts, const char *before, char *text) {
-    for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        if (!facts_node_is_present(facts, n)) {
-            concern_say(text, "%s%s", before, facts->state->nodes[n].name);
-            before = ", ";
-        }
+    uint32_t silent = facts_silent_nodes(facts);
+    if (silent != 0) {
+        concern_say(text, "%s%s", before, NODES_OF(facts->state, silent));
     }
 }
 

@@ -53,17 +53,12 @@ static bool remark_on_debt(const struct subject *subject, struct concern *calm) 
 }
 
 static bool remark_on_silent_nodes(const struct subject *subject, struct concern *calm) {
-    const struct state *state = subject->facts->state;
-    uint32_t count = 0;
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        if (!facts_node_is_present(subject->facts, n)) {
-            concern_say(calm->sentence, "%s%s", count++ == 0 ? "" : ", ", state->nodes[n].name);
-        }
-    }
-    if (count > 0) {
+    uint32_t silent = facts_silent_nodes(subject->facts);
+    if (silent != 0) {
         struct quorum quorum = facts_quorum(subject->facts, NONE_INDEX);
         char scope[CONCERN_TEXT_SIZE];
-        concern_say(calm->sentence, " %s silent, ", count == 1 ? "is" : "are");
+        concern_say(calm->sentence, "%s %s silent, ", NODES_OF(subject->facts->state, silent),
+                    __builtin_popcount(silent) == 1 ? "is" : "are");
         if (quorum.seen < quorum.need) {
             concern_say(calm->sentence, "so the group is losing its quorum");
         } else if (outage_least_spare_observers(subject->facts, false) < 0) {
@@ -75,7 +70,7 @@ static bool remark_on_silent_nodes(const struct subject *subject, struct concern
         }
         concern_offer(calm, "The nodes", ADVICE(nodes));
     }
-    return count > 0;
+    return silent != 0;
 }
 
 static bool remark_on_unwell_region(const struct subject *subject, struct concern *calm) {

@@ -416,12 +416,9 @@ static const char *automation_word(const struct facts *facts) {
 }
 
 static json_t *nodes_seen(const struct facts *facts) {
-    uint32_t seen = 0;
-    for (uint32_t i = 0; i < facts->state->node_count; i++) {
-        seen += facts_node_is_present(facts, i);
-    }
-    return json_pack("{s:o, s:o}", "seen", document_number(seen), "total",
-                     document_number(facts->state->node_count));
+    uint32_t total = facts->state->node_count;
+    uint32_t seen = total - (uint32_t)__builtin_popcount(facts_silent_nodes(facts));
+    return json_pack("{s:o, s:o}", "seen", document_number(seen), "total", document_number(total));
 }
 
 json_t *document_status(const struct facts *facts) {

@@ -182,12 +182,9 @@ static void append_unmade_sentences(const struct facts *facts, uint32_t service,
             nodes |= (uint32_t)(find_reason_of_node(facts, n, service, check->name) == reason) << n;
         }
         if (nodes != 0) {
-            struct buffer line = {0};
-            buffer_append_format(&line, "check %s on ", check->name);
-            document_list_nodes(facts->state, nodes, &line);
-            buffer_append_format(&line, ": %s%s%s", file, file[0] == '\0' ? "" : " ",
-                                 reason->words);
-            document_append(sentences, document_take_line(&line));
+            document_append(sentences, document_format("check %s on %s: %s%s%s", check->name,
+                                                       NODES_OF(facts->state, nodes), file,
+                                                       file[0] == '\0' ? "" : " ", reason->words));
         }
     }
 }

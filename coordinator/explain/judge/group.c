@@ -66,6 +66,14 @@ bool facts_node_is_present(const struct facts *facts, uint32_t node) {
            (facts->links[node].up && facts_node_is_seen(facts, node));
 }
 
+uint32_t facts_silent_nodes(const struct facts *facts) {
+    uint32_t silent = 0;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        silent |= (uint32_t)!facts_node_is_present(facts, n) << n;
+    }
+    return silent;
+}
+
 /* Counts the voting nodes, except the node with the index `without`. The result's `seen` is the
  * number of voters for which `counts` returns true. */
 static struct quorum count_voters(const struct facts *facts, uint32_t without,

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "explain/group.h"
 #include "explain/reach.h"
+#include "explain/words.h"
 
 const char *node_file_other_region(const struct facts *facts, uint32_t node) {
     const struct report *report = facts_node_report(facts, node);
@@ -82,18 +83,15 @@ static bool lacks_peer(const struct facts *facts, uint32_t node, uint32_t other)
 
 static bool judge_peers(const struct facts *facts, uint32_t node, struct node_file_trouble *ret) {
     const struct state *state = facts->state;
-    char names[NODE_FILE_TEXT_SIZE / 2] = "";
+    uint32_t lacking = 0;
     for (uint32_t other = 0; other < state->node_count; other++) {
-        if (lacks_peer(facts, node, other)) {
-            (void)TEXT_APPEND(names, "%s%s", names[0] == '\0' ? "" : ", ",
-                              state->nodes[other].name);
-        }
+        lacking |= (uint32_t)lacks_peer(facts, node, other) << other;
     }
-    if (names[0] == '\0') {
+    if (lacking == 0) {
         return false;
     }
-    (void)TEXT_APPEND(ret->what, "%s has no link to %s, which its `peers` lacks",
-                      state->nodes[node].name, names);
+    (void)TEXT_APPEND(ret->what, "%s has no link to %.255s, which its `peers` lacks",
+                      state->nodes[node].name, NODES_OF(state, lacking));
     (void)TEXT_APPEND(ret->cure,
                       "List every node of the group in %s's noctuad.yaml, and restart it",
                       state->nodes[node].name);

@@ -618,15 +618,11 @@ static int spare_observers(const struct facts *facts, uint32_t service, uint32_t
 /* Returns spare_observers for a screen or for an alarm, or INT_MAX if the service is left out. */
 static int shown_spare_observers(const struct facts *facts, uint32_t service, bool for_alarm) {
     const struct state *state = facts->state;
-    uint32_t silent_nodes = 0;
     if (!service_is_managed(&state->services[service]) ||
         (for_alarm && state->spec.services[service].mode == MODE_OBSERVE)) {
         return INT_MAX;
     }
-    for (uint32_t n = 0; !for_alarm && n < state->node_count; n++) {
-        silent_nodes |= (uint32_t)!facts_node_is_present(facts, n) << n;
-    }
-    return spare_observers(facts, service, silent_nodes);
+    return spare_observers(facts, service, for_alarm ? 0 : facts_silent_nodes(facts));
 }
 
 int outage_least_spare_observers(const struct facts *facts, bool for_alarm) {

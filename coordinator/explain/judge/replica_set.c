@@ -96,9 +96,7 @@ void document_append_login_troubles(const struct facts *facts, uint32_t service,
         }
         if (nodes != 0) {
             struct buffer line = {0};
-            buffer_append_text(&line, prefix);
-            document_list_nodes(facts->state, nodes, &line);
-            buffer_append_text(&line, ": ");
+            buffer_append_format(&line, "%s%s: ", prefix, NODES_OF(facts->state, nodes));
             if (fault == LOGIN_FAULT_NO_PASSPHRASE) {
                 append_key_file(&facts->state->spec.services[service].mongo, &line);
             }

@@ -56,14 +56,10 @@ static void add_silent_source(struct ready *ready, uint32_t check_index, uint32_
         nodes |= (uint32_t)(checks != NULL && checks->silences[check_index] == silence) << n;
     }
     if (nodes != 0) {
-        struct buffer line = {0};
-        buffer_append_format(&line, "check %s of %s is left out on ", check->name,
-                             document_region_name(state, region));
-        document_list_nodes(state, nodes, &line);
-        buffer_append_format(&line, ": %s",
-                             check->type == CHECK_CLOUDWATCH ? reasons[silence].cloudwatch
-                                                             : reasons[silence].prometheus);
-        ready_add(ready, "sources", document_take_line(&line), "every node", READY_WARNING);
+        ready_warn(ready, "sources", "every node", "check %s of %s is left out on %s: %s",
+                   check->name, document_region_name(state, region), NODES_OF(state, nodes),
+                   check->type == CHECK_CLOUDWATCH ? reasons[silence].cloudwatch
+                                                   : reasons[silence].prometheus);
     }
 }
 

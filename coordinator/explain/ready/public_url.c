@@ -158,12 +158,10 @@ static void add_fault(struct ready *ready, uint32_t region, enum url_family fami
     buffer_append_format(&line, "%s in %s (", spec_of(ready)->public_url.host,
                          document_region_name(state, region));
     append_value(ready, region, family, finding.address, &line);
-    buffer_append_format(&line, "%s) %s, as seen by ", family == URL_IPV6 ? ", IPv6" : "",
-                         url_describe_finding(&finding, text));
-    document_list_nodes(state, nodes, &line);
+    buffer_append_format(&line, "%s) %s, as seen by %s", family == URL_IPV6 ? ", IPv6" : "",
+                         url_describe_finding(&finding, text), NODES_OF(state, nodes));
     if (working != 0) {
-        buffer_append_text(&line, ", but it works for ");
-        document_list_nodes(state, working, &line);
+        buffer_append_format(&line, ", but it works for %s", NODES_OF(state, working));
     }
     if (finding.outcome == URL_NO_CA || finding.outcome == URL_NO_LOOKUP) {
         buffer_append_format(&line, ": %s", remedies[finding.outcome]);

@@ -14,12 +14,12 @@
 /* Adds a row to the output of `noctuactl ready`, such as "n2, n3 can't use zone Z1: no AWS
  * credentials". */
 static void add_reach_failure(struct ready *ready, const char *what, uint32_t nodes,
-                              const char *verb, const char *name, const char *cause,
-                              enum ready_result result) {
-    struct buffer line = {0};
-    document_list_nodes(ready->facts->state, nodes, &line);
-    buffer_append_format(&line, " can't %s%s%s: %s", verb, name[0] == '\0' ? "" : " ", name, cause);
-    ready_add(ready, what, document_take_line(&line), "every node", result);
+                              const char *name, const char *cause, enum ready_result result) {
+    const char *names = NODES_OF(ready->facts->state, nodes);
+    ready_add(
+        ready, what,
+        document_format("%s can't use%s%s: %s", names, name[0] == '\0' ? "" : " ", name, cause),
+        "every node", result);
 }
 
 /* `nodes` is a bit mask of nodes that can't reach a system which a leader needs to finish the move.
@@ -79,7 +79,7 @@ static void add_unreachable_systems(struct ready *ready, uint32_t node) {
         if (is_first && !route->works) {
             bool is_needed = reach_entry_is_needed(ready->facts->state, route, ready->service,
                                                    ready->rehearsal->to);
-            add_reach_failure(ready, rows[route->kind], nodes, "use", route->name, route->cause,
+            add_reach_failure(ready, rows[route->kind], nodes, route->name, route->cause,
                               is_needed ? result_if_needed(ready, nodes) : READY_WARNING);
         }
     }
@@ -111,7 +111,7 @@ static void add_unreachable_members(struct ready *ready, uint32_t node,
                    (unsigned)count - 1);
     bool is_needed =
         reach_lacks_set(ready->facts, node, ready->service, rehearsal->lost, rehearsal->to, view);
-    add_reach_failure(ready, "reach", 1U << node, "use", name, cause,
+    add_reach_failure(ready, "reach", 1U << node, name, cause,
                       is_needed ? result_if_needed(ready, 1U << node) : READY_WARNING);
 }
 
@@ -127,9 +127,9 @@ static void add_nodes_without_pager(struct ready *ready) {
     }
     bool is_observed = ready->facts->state->spec.services[ready->service].mode == MODE_OBSERVE;
     if (silent != 0 && (paging != 0 || !is_observed)) {
-        add_reach_failure(ready, "pages", silent, "page", "",
-                          "set `alarm.pagerduty` or `alarm.url` in noctuad.yaml there",
-                          READY_WARNING);
+        ready_warn(ready, "pages", "every node",
+                   "%s can't page: set `alarm.pagerduty` or `alarm.url` in noctuad.yaml there",
+                   NODES_OF(ready->facts->state, silent));
     }
 }
 
@@ -147,9 +147,8 @@ void ready_add_reach(struct ready *ready) {
     }
     add_nodes_without_pager(ready);
     if (reporting != 0 && json_array_size(ready->rows) == rows_before) {
-        struct buffer line = {0};
-        buffer_append_text(&line, "no failure on ");
-        document_list_nodes(facts->state, reporting, &line);
-        ready_add(ready, "reach", document_take_line(&line), "every node", READY_PASS);
+        ready_add(ready, "reach",
+                  document_format("no failure on %s", NODES_OF(facts->state, reporting)),
+                  "every node", READY_PASS);
     }
 }

@@ -12,14 +12,15 @@ const char *document_region_name(const struct state *state, uint32_t region) {
     return region < state->spec.region_count ? state->spec.regions[region].name : "";
 }
 
-void document_list_nodes(const struct state *state, uint32_t nodes, struct buffer *line) {
-    const char *between = "";
+char *document_list_nodes(const struct state *state, uint32_t nodes, char text[NODE_LIST_SIZE]) {
+    text[0] = '\0';
     for (uint32_t n = 0; n < state->node_count; n++) {
         if ((nodes >> n & 1) != 0) {
-            buffer_append_format(line, "%s%s", between, state->nodes[n].name);
-            between = ", ";
+            (void)text_append(text, NODE_LIST_SIZE, "%s%s", text[0] == '\0' ? "" : ", ",
+                              state->nodes[n].name);
         }
     }
+    return text;
 }
 
 const char *document_end_command(const struct override *held, char command[ADVICE_SIZE]) {

@@ -20,6 +20,8 @@ bool facts_node_is_seen(const struct facts *facts, uint32_t node);
  * facts_node_is_seen: the link to `node` must also be up, because a node's last report still counts
  * as recent for some seconds after the node has stopped. */
 bool facts_node_is_present(const struct facts *facts, uint32_t node);
+/* Returns the nodes that aren't present, as bits. */
+uint32_t facts_silent_nodes(const struct facts *facts);
 
 #define NODE_LEAST 3 /* a group with fewer voters can't survive the loss of one */
 

@@ -49,8 +49,9 @@ json_t *document_region(const struct state *state, uint32_t region);
 /* Returns the region's name, or "" for NONE_INDEX. */
 const char *document_region_name(const struct state *state, uint32_t region);
 
-/* Appends the names of the nodes in the bit mask `nodes` to `line`: "n2, n3". */
-void document_list_nodes(const struct state *state, uint32_t nodes, struct buffer *line);
+/* Writes the names of the nodes in the bit mask `nodes`, as in "n2, n3". Returns `text`. */
+#define NODE_LIST_SIZE ((size_t)NODE_MAX * (NAME_SIZE + 2))
+char *document_list_nodes(const struct state *state, uint32_t nodes, char text[NODE_LIST_SIZE]);
 
 /* Returns to_ms - from_ms, or 0 if that would be negative, as when two clocks disagree. */
 static inline uint64_t elapsed_ms(uint64_t from_ms, uint64_t to_ms) {
@@ -92,6 +93,7 @@ char *document_digits(uint64_t number, char text[DIGITS_SIZE]);
 #define CLOCK_OF(wall_ms) document_clock((wall_ms), (char[CLOCK_TEXT_SIZE]){""})
 #define CLOCK_OR_DATE_OF(facts, wall_ms)                                                           \
     document_clock_or_date((facts), (wall_ms), (char[CLOCK_TEXT_SIZE]){""})
+#define NODES_OF(state, nodes) document_list_nodes((state), (nodes), (char[NODE_LIST_SIZE]){""})
 #define DIGITS_OF(number) document_digits((number), (char[DIGITS_SIZE]){""})
 
 /* The gates (conditions for a move) in numbers: `total` gates apply to the move, and `passing` of
