@@ -254,7 +254,7 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
 }
 
 bool concern_capacity(const struct facts *facts, uint32_t service, struct concern *concern) {
-    char line[TARGET_LINE_SIZE];
+    char line[CONCERN_TEXT_SIZE];
     if (facts->copies == NULL ||
         !document_short_of_capacity(facts, service, line, sizeof line, concern->command)) {
         return false;

@@ -2,7 +2,6 @@
  * read the service's targets (zones, replica set and latch). The others warn that the next outage
  * wouldn't be noticed, or wouldn't lead to a failover. target_advice.c chooses the commands that
  * put a target right. rows.h describes how these functions are called. */
-#include <assert.h>
 
 #include "base/advice.h"
 #include "base/text.h"
@@ -31,48 +30,38 @@
 #define SKIPPED_TOLD_MS 300000
 #define UNWATCHED_PAGE_AFTER_MS 45000
 
-/* Counts the service's zones, plus its replica set if that has a fence. The latch is not counted.
- * Returns 0 on a follower, because only the leader reads targets. */
-static uint32_t count_zones_and_set(const struct facts *facts, uint32_t service) {
-    const struct spec_service *spec = &facts->state->spec.services[service];
-    return facts->target == NULL ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
-}
+/* The leader's last reading of a target. `zone` is the zone's ID, NULL for the replica set, or
+ * LATCH_NAME. */
+struct reading {
+    const char *zone;
+    struct target_facts target;
+};
 
-/* Stores the leader's last reading of one of the service's targets in *ret. `index` numbers the
- * targets: first the zones, then the replica set if it has a fence, and then the latch. Returns the
- * zone's ID if the target is a zone, NULL if it is the replica set, and LATCH_NAME if it is the
- * latch. */
-static const char *read_target_at(const struct facts *facts, uint32_t service, uint32_t index,
-                                  struct target_facts *ret) {
-    assert(facts->target != NULL);
+/* Finds the service's first target whose last reading has this result, such as TARGET_FOREIGN. The
+ * zones come first, then the replica set if it has a fence, and then the latch if `with_latch` is
+ * true. On a follower, every reading has the result TARGET_NOT_READ. */
+static bool find_reading(const struct facts *facts, uint32_t service, unsigned result,
+                         bool with_latch, struct reading *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
-    const char *zone = index < spec->zone_count                      ? spec->zones[index].id
-                       : index < count_zones_and_set(facts, service) ? NULL
-                                                                     : LATCH_NAME;
-    facts->target(facts->readings_context, spec->name, zone, ret);
-    return zone;
+    uint32_t count = spec->zone_count + spec_writes_config(&spec->mongo);
+    for (uint32_t i = 0; i < count + (with_latch && spec_has_latch(spec)); i++) {
+        ret->zone = i < spec->zone_count ? spec->zones[i].id : i < count ? NULL : LATCH_NAME;
+        ret->target = facts_read_target(facts, service, ret->zone);
+        if (ret->target.result == result) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool concern_targets_are_read(const struct facts *facts, uint32_t service) {
-    bool all = facts->target != NULL;
-    for (uint32_t index = 0; all && index < count_zones_and_set(facts, service); index++) {
-        struct target_facts target;
-        (void)read_target_at(facts, service, index, &target);
-        all = target.result != TARGET_NOT_READ;
-    }
-    return all;
+    struct reading unread;
+    return facts->target != NULL && !find_reading(facts, service, TARGET_NOT_READ, false, &unread);
 }
 
 bool concern_targets_are_readable(const struct facts *facts, uint32_t service) {
-    uint32_t count =
-        count_zones_and_set(facts, service) + spec_has_latch(&facts->state->spec.services[service]);
-    bool all = facts->target != NULL;
-    for (uint32_t index = 0; all && index < count; index++) {
-        struct target_facts target;
-        (void)read_target_at(facts, service, index, &target);
-        all = target.result != TARGET_UNREADABLE;
-    }
-    return all;
+    struct reading failed;
+    return facts->target != NULL && !find_reading(facts, service, TARGET_UNREADABLE, true, &failed);
 }
 
 /* If the spec has `foreign_change: repair`, people expect Noctua to correct DNS records that point
@@ -196,44 +185,38 @@ bool concern_unsigned_records(const struct facts *facts, uint32_t service,
     return has_changed_records;
 }
 
-static void describe_target(const struct facts *facts, uint32_t service, const char *zone,
-                            const struct target_facts *target, struct concern *concern) {
-    bool is_zone = zone != NULL && !text_equal(zone, LATCH_NAME);
-    concern_say(concern->text, "%s%s: ", is_zone ? "zone " : "",
-                zone == NULL ? "replica set" : zone);
-    concern_advise_on_target(facts, service, target, concern);
+static bool is_of_zone(const struct reading *reading) {
+    return reading->zone != NULL && !text_equal(reading->zone, LATCH_NAME);
+}
+
+static void describe_target(const struct facts *facts, uint32_t service,
+                            const struct reading *reading, struct concern *concern) {
+    concern_say(concern->text, "%s%s: ", is_of_zone(reading) ? "zone " : "",
+                reading->zone == NULL ? "replica set" : reading->zone);
+    concern_advise_on_target(facts, service, &reading->target, concern);
 }
 
 bool concern_foreign_change(const struct facts *facts, uint32_t service, struct concern *concern) {
-    const struct spec_service *spec = &facts->state->spec.services[service];
-    uint32_t count = count_zones_and_set(facts, service);
-    bool has_latch = facts->target != NULL && spec_has_latch(spec);
-    for (uint32_t index = 0; index < count + has_latch; index++) {
-        struct target_facts target;
-        const char *zone = read_target_at(facts, service, index, &target);
-        if (target.result == TARGET_FOREIGN) {
-            /* Don't show this concern if the zone's records point to another region, or if its
-             * fence names a later epoch than the group knows. In both cases, another concern
-             * (RECORDS ELSEWHERE) already shows the same text. */
-            concern->hidden =
-                index < spec->zone_count && (target_points_elsewhere(&target) || target.is_newer);
-            describe_target(facts, service, zone, &target, concern);
-            return true;
-        }
+    struct reading found;
+    if (!find_reading(facts, service, TARGET_FOREIGN, true, &found)) {
+        return false;
     }
-    return false;
+    /* Don't show this concern if the zone's records point to another region, or if its fence names
+     * a later epoch than the group knows. In both cases, another concern (RECORDS ELSEWHERE)
+     * already shows the same text. */
+    concern->hidden =
+        is_of_zone(&found) && (target_points_elsewhere(&found.target) || found.target.is_newer);
+    describe_target(facts, service, &found, concern);
+    return true;
 }
 
 bool concern_immovable(const struct facts *facts, uint32_t service, struct concern *concern) {
-    for (uint32_t index = 0; index < count_zones_and_set(facts, service); index++) {
-        struct target_facts target;
-        const char *zone = read_target_at(facts, service, index, &target);
-        if (target.result == TARGET_IMMOVABLE) {
-            describe_target(facts, service, zone, &target, concern);
-            return true;
-        }
+    struct reading found;
+    if (!find_reading(facts, service, TARGET_IMMOVABLE, false, &found)) {
+        return false;
     }
-    return false;
+    describe_target(facts, service, &found, concern);
+    return true;
 }
 
 /* Whether a person or an election has moved the replica set's primary out of the active region. The

@@ -317,10 +317,9 @@ static bool records_lag(const struct service *s) {
  * service may run. */
 static bool zone_may_point_to(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct spec *spec = &facts->state->spec;
-    for (uint32_t z = 0; facts->target != NULL && z < spec->services[service].zone_count; z++) {
-        struct target_facts zone;
-        facts->target(facts->readings_context, spec->services[service].name,
-                      spec->services[service].zones[z].id, &zone);
+    for (uint32_t z = 0; z < spec->services[service].zone_count; z++) {
+        struct target_facts zone =
+            facts_read_target(facts, service, spec->services[service].zones[z].id);
         if (!target_points_elsewhere(&zone)) {
             continue;
         }

@@ -2,7 +2,6 @@
  * new spec, or a correction by hand. See target_advice.h. */
 #include "explain/target_advice.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/advice.h"
@@ -152,12 +151,4 @@ bool concern_find_zone_pointing_elsewhere(const struct facts *facts, uint32_t se
         }
     }
     return false;
-}
-
-void document_target_line(const struct facts *facts, uint32_t service,
-                          const struct target_facts *target, char *text, size_t size) {
-    struct concern concern = {0};
-    concern_advise_on_target(facts, service, target, &concern);
-    (void)snprintf(text, size, "%s%s%s", concern.text, concern.command[0] == '\0' ? "" : ": ",
-                   concern.command);
 }

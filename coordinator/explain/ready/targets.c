@@ -20,7 +20,7 @@
 static void add_target(struct ready *ready, const char *zone, const char *limit) {
     const struct facts *facts = ready->facts;
     struct target_facts target = facts_read_target(facts, ready->service, zone);
-    char wrong[TARGET_LINE_SIZE];
+    struct concern wrong = {0};
     char what[DNS_NAME_SIZE + 8] = "mongo fence";
     if (zone != NULL && text_equal(zone, LATCH_NAME)) {
         (void)TEXT_COPY(what, "latch object");
@@ -29,11 +29,12 @@ static void add_target(struct ready *ready, const char *zone, const char *limit)
     }
     bool right = target.result == TARGET_RIGHT;
     ready->unread += target.result == TARGET_NOT_READ;
-    document_target_line(facts, ready->service, &target, wrong, sizeof wrong);
+    concern_advise_on_target(facts, ready->service, &target, &wrong);
+    concern_say(wrong.text, "%s%s", wrong.command[0] == '\0' ? "" : ": ", wrong.command);
     ready_add(ready, what,
               right ? document_format("as it should be, read %s ago",
                                       DURATION_OF(facts->now_ms - target.read_ms))
-                    : document_text(wrong),
+                    : document_text(wrong.text),
               limit, ready_pass_if(right));
 }
 

@@ -28,9 +28,4 @@ bool concern_find_zone_pointing_elsewhere(const struct facts *facts, uint32_t se
 bool concern_move_would_pass(const struct facts *facts, uint32_t service, enum execution_kind kind,
                              uint32_t to);
 
-#define TARGET_LINE_SIZE 512
-/* Writes what is wrong with a zone, latch or replica set, and the command that helps. */
-void document_target_line(const struct facts *facts, uint32_t service,
-                          const struct target_facts *target, char *text, size_t size);
-
 #endif
