@@ -12,6 +12,7 @@
 #include "explain/concern.h"
 #include "explain/adoption.h"
 #include "explain/checks.h"
+#include "explain/copies.h"
 #include "explain/dns.h"
 #include "explain/served.h"
 #include "explain/backups.h"

@@ -1,7 +1,6 @@
 /* The concerns about a service's open or last operation: it is under way, one of its steps makes no
- * progress, it has stopped, or it has left too little capacity. turns.c covers moves whose
- * destination is in trouble, and moves that Noctua gave up. rows.h describes how these functions
- * are called. */
+ * progress, or it has stopped. turns.c covers moves whose destination is in trouble, and moves that
+ * Noctua gave up. rows.h describes how these functions are called. */
 #include <inttypes.h>
 #include <stdio.h>
 
@@ -9,7 +8,6 @@
 #include "rows.h"
 #include "core/pending.h"
 #include "explain/concern.h"
-#include "explain/copies.h"
 #include "explain/target_advice.h"
 #include "explain/dns.h"
 #include "explain/course.h"
@@ -250,15 +248,5 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
                 just_ended ? "has ended its move" : "is moving", to,
                 just_ended ? result : ", and you are paged if that fails", concern->text,
                 CLOCK_OF(execution->start_wall_ms));
-    return true;
-}
-
-bool concern_capacity(const struct facts *facts, uint32_t service, struct concern *concern) {
-    char line[CONCERN_TEXT_SIZE];
-    if (facts->copies == NULL ||
-        !document_short_of_capacity(facts, service, line, sizeof line, concern->command)) {
-        return false;
-    }
-    concern_say(concern->text, "%s", line);
     return true;
 }

@@ -29,8 +29,7 @@ concern_test concern_no_quorum, concern_halted, concern_recovered, concern_state
     concern_few_observers, concern_pause_forgotten, concern_veto, concern_pause,
     concern_maintenance, concern_certificate_files, concern_older_crl, concern_broken_config;
 /* moves.c */
-concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving,
-    concern_capacity;
+concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving;
 /* turns.c */
 concern_test concern_turn_blocked, concern_turn_approval, concern_switch_waits,
     concern_records_wait, concern_move_ended, concern_move_undone, concern_move_redirected,

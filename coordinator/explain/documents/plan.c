@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "core/capacity.h"
 #include "core/pace.h"
 #include "core/steady.h"
 #include "explain/copies.h"
@@ -36,8 +37,11 @@ static json_t *text_before_step(const struct facts *facts, const struct move_pre
     case STEP_LEASE:
         return document_format("held by %s", from);
     case STEP_SCALE:
-    case STEP_LOWER:
-        return document_copies_now(facts, preview->service, capacity, preview->to);
+    case STEP_LOWER: {
+        struct copies_facts copies =
+            facts_read_copies(facts, preview->service, capacity, preview->to);
+        return document_text(copies.known ? DIGITS_OF(copies.asked) : "?");
+    }
     case STEP_ADOPT:
     case STEP_SWITCH:
     case STEP_DNS:
@@ -69,8 +73,11 @@ static json_t *text_after_step(const struct facts *facts, const struct move_prev
         return document_text(step_kinds[kind].then);
     }
     if (step_kinds[kind].target == TARGET_COPIES) {
-        return document_copies_then(facts, preview->service, kind,
-                                    preview->plan.steps[i].zone - TARGET_NUMBER_OF_CAPACITY);
+        uint32_t capacity = preview->plan.steps[i].zone - TARGET_NUMBER_OF_CAPACITY;
+        uint32_t copies = kind == STEP_LOWER
+                              ? state->spec.services[preview->service].capacity[capacity].standby
+                              : capacity_wanted(state, preview->service, capacity);
+        return document_text(DIGITS_OF(copies));
     }
     if (kind == STEP_ADOPT) {
         eid_format(fence, state->services[preview->service].name,

@@ -1,10 +1,9 @@
 /* Describes a service's capacity, which is the number of its copies (pods, tasks or instances) in
- * each region, for `status`, `plan` and `ready` (see explain/copies.h). Also finds out whether the
- * active region runs fewer copies than the move to it wanted. Only the leader reads how many copies
- * run; core/capacity.h says how many are wanted. */
+ * each region (see explain/copies.h). Also finds out whether the active region runs fewer copies
+ * than the move to it wanted. Only the leader reads how many copies run; core/capacity.h says how
+ * many are wanted. */
 #include "explain/copies.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -31,37 +30,17 @@ struct copies_facts facts_read_copies(const struct facts *facts, uint32_t servic
     return copies;
 }
 
-json_t *document_copies_now(const struct facts *facts, uint32_t service, uint32_t capacity,
-                            uint32_t region) {
-    struct copies_facts copies = facts_read_copies(facts, service, capacity, region);
-    return copies.known ? document_format("%" PRIu32, copies.asked) : document_text("?");
-}
-
-json_t *document_copies_then(const struct facts *facts, uint32_t service, enum step_kind kind,
-                             uint32_t capacity) {
-    uint32_t copies = kind == STEP_LOWER
-                          ? facts->state->spec.services[service].capacity[capacity].standby
-                          : capacity_wanted(facts->state, service, capacity);
-    return document_format("%" PRIu32, copies);
-}
-
 /* Returns a text about scaling up this capacity: first what would hinder that (or why the copies
  * couldn't be read), and then what a person should check beforehand. Either part may be missing. */
 static json_t *copies_trouble(const struct copies_facts *copies) {
-    if (copies->caution == NULL) {
-        return document_text(copies->words);
-    }
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     buffer_append_text(&text, copies->words);
-    for (const char *line = copies->caution; *line != '\0'; line += *line == '\n') {
+    for (const char *line = copies->caution; line != NULL && *line != '\0'; line += *line == '\n') {
         int length = (int)strcspn(line, "\n");
         buffer_append_format(&text, "%s%.*s", text.size_bytes == 0 ? "" : "; ", length, line);
         line += length;
     }
-    json_t *trouble = document_text(text.failed ? copies->words : text.data);
-    buffer_finish(&text);
-    return trouble;
+    return document_take_line(&text);
 }
 
 static json_t *capacity_region_row(const struct facts *facts, uint32_t service, uint32_t capacity,
@@ -103,41 +82,6 @@ json_t *document_capacities(const struct facts *facts, uint32_t service) {
         document_append(rows, row);
     }
     return rows;
-}
-
-struct copies_line document_copies_line(const struct facts *facts, uint32_t service,
-                                        uint32_t capacity, uint32_t region) {
-    assert(capacity < facts->state->spec.services[service].capacity_count);
-    const struct state *state = facts->state;
-    const struct spec_capacity *spec = &state->spec.services[service].capacity[capacity];
-    const char *name = document_region_name(state, region);
-    uint32_t wanted = capacity_wanted(state, service, capacity);
-    struct copies_facts copies = facts_read_copies(facts, service, capacity, region);
-    struct copies_line line = {.would_be_enough = copies.known && copies.words[0] == '\0'};
-    char age[DURATION_TEXT_SIZE + 16] = "";
-    char ready[16] = "?";
-    (void)snprintf(line.limit, sizeof line.limit, "%" PRIu32, wanted);
-    if (copies.read_ms != 0) {
-        uint64_t age_ms = (facts->now_ms - copies.read_ms) / 1000 * 1000;
-        (void)snprintf(age, sizeof age, " (read %s ago)", DURATION_OF(age_ms));
-    }
-    if (!copies.lacks_ready) {
-        (void)snprintf(ready, sizeof ready, "%" PRIu32, copies.ready);
-    }
-    if (!copies.known) {
-        line.value = document_format("not known in %s: %s", name, copies.words);
-    } else if (copies.words[0] != '\0') {
-        line.value = document_format("%s would serve with %s of today's %" PRIu32 "%s: %s", name,
-                                     ready, wanted, age, copies.words);
-    } else if (copies.ready >= wanted) {
-        line.value = document_format("%s ready in %s%s", ready, name, age);
-    } else {
-        line.value = document_format("%s would serve with %s of today's %" PRIu32
-                                     "%s; a move raises them, and waits %s for %" PRIu32,
-                                     name, ready, wanted, age, DURATION_OF(spec->ready_within_ms),
-                                     capacity_enough(spec, wanted));
-    }
-    return line;
 }
 
 /* Returns whether the last move sent users to a cold standby that hasn't come up yet. The region
@@ -224,8 +168,10 @@ static bool raise_was_set_back(const struct facts *facts, uint32_t service, uint
     return true;
 }
 
-bool document_short_of_capacity(const struct facts *facts, uint32_t service, char *text,
-                                size_t size, char command[ADVICE_SIZE]) {
+bool concern_capacity(const struct facts *facts, uint32_t service, struct concern *concern) {
+    if (facts->copies == NULL) {
+        return false;
+    }
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const struct spec_service *spec = &state->spec.services[service];
@@ -234,17 +180,17 @@ bool document_short_of_capacity(const struct facts *facts, uint32_t service, cha
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         if (raise_is_unmet(facts, service, c, &raise, why) ||
             raise_was_set_back(facts, service, c, &raise, why)) {
-            (void)snprintf(text, size, "%s has too little of %s%s%.150s",
-                           document_region_name(state, s->active), spec->capacity[c].name,
-                           why[0] == '\0' ? "" : ": ", why);
-            (void)text_copy(command, ADVICE_SIZE, ADVICE(capacity, s->name));
+            concern_say(concern->text, "%s has too little of %s%s%.150s",
+                        document_region_name(state, s->active), spec->capacity[c].name,
+                        why[0] == '\0' ? "" : ": ", why);
+            concern_advise(concern, ADVICE(capacity, s->name));
             return true;
         }
     }
     if (has_not_warmed_up(state, service)) {
-        (void)snprintf(text, size, "%s took over as a cold standby, and its checks don't pass",
-                       document_region_name(state, s->active));
-        (void)text_copy(command, ADVICE_SIZE, ADVICE(status, s->name));
+        concern_say(concern->text, "%s took over as a cold standby, and its checks don't pass",
+                    document_region_name(state, s->active));
+        concern_advise(concern, ADVICE(status, s->name));
         return true;
     }
     return false;

@@ -2,6 +2,7 @@
  * would find in the standby, according to the leader's last readings (explain/copies.h). A move
  * goes on even if copies are missing, so these rows normally only warn. A row fails only if a cold
  * standby couldn't be scaled up, because it would then serve nobody. */
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -110,6 +111,42 @@ static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
            copies.read_ms != 0 && copies.ready == 0 && copies.words[0] != '\0';
 }
 
+/* Adds the row that says how many copies users would find in the destination, such as "would serve
+ * with 3 of today's 12". Its limit is the number of copies that a move wants. */
+static void add_copies(struct ready *ready, uint32_t capacity, const char *what) {
+    const struct facts *facts = ready->facts;
+    const struct spec_service *service = &facts->state->spec.services[ready->service];
+    assert(capacity < service->capacity_count);
+    const struct spec_capacity *spec = &service->capacity[capacity];
+    const char *name = document_region_name(facts->state, ready->rehearsal->to);
+    uint32_t wanted = capacity_wanted(facts->state, ready->service, capacity);
+    struct copies_facts copies =
+        facts_read_copies(facts, ready->service, capacity, ready->rehearsal->to);
+    const char *count = copies.lacks_ready ? "?" : DIGITS_OF(copies.ready);
+    char age[DURATION_TEXT_SIZE + 16] = "";
+    json_t *value;
+    if (copies.read_ms != 0) {
+        uint64_t age_ms = (facts->now_ms - copies.read_ms) / 1000 * 1000;
+        (void)snprintf(age, sizeof age, " (read %s ago)", DURATION_OF(age_ms));
+    }
+    if (!copies.known) {
+        value = document_format("not known in %s: %s", name, copies.words);
+    } else if (copies.words[0] != '\0') {
+        value = document_format("%s would serve with %s of today's %" PRIu32 "%s: %s", name, count,
+                                wanted, age, copies.words);
+    } else if (copies.ready >= wanted) {
+        value = document_format("%s ready in %s%s", count, name, age);
+    } else {
+        value = document_format("%s would serve with %s of today's %" PRIu32
+                                "%s; a move raises them, and waits %s for %" PRIu32,
+                                name, count, wanted, age, DURATION_OF(spec->ready_within_ms),
+                                capacity_enough(spec, wanted));
+    }
+    bool would_be_enough = copies.known && copies.words[0] == '\0';
+    ready_add(ready, what, value, DIGITS_OF(wanted),
+              would_stay_empty(ready, capacity) ? READY_FAIL : ready_warn_unless(would_be_enough));
+}
+
 /* Adds a row to the output of `noctuactl ready` for each thing that a person should check before
  * this capacity is scaled up in the destination. The rows only warn, because scaling up may well
  * work. */
@@ -175,13 +212,9 @@ static void add_vcpu_quota(struct ready *ready, uint32_t capacity, const char *w
 void ready_add_capacity(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
-        struct copies_line line =
-            document_copies_line(ready->facts, ready->service, c, ready->rehearsal->to);
         char what[NAME_SIZE + 16];
         (void)snprintf(what, sizeof what, "capacity %s", spec->capacity[c].name);
-        ready_add(ready, what, line.value, line.limit,
-                  would_stay_empty(ready, c) ? READY_FAIL
-                                             : ready_warn_unless(line.would_be_enough));
+        add_copies(ready, c, what);
         (void)snprintf(what, sizeof what, "raise %s", spec->capacity[c].name);
         add_cautions(ready, c, what);
         add_unready_standby(ready, c, what);

@@ -417,11 +417,16 @@ static bool tell_copies(const void *context, uint32_t service, uint32_t capacity
 }
 
 /* The copies never came, and the move has ended. */
+static struct concern shortage;
+
+static bool is_short_of_capacity(const struct facts *facts) {
+    shortage = (struct concern){0};
+    return concern_capacity(facts, 0, &shortage);
+}
+
 TEST(test_too_little_capacity, SHOWN) {
     struct copies_facts copies = {.known = true, .ready = 5, .read_ms = 1, .words = ""};
     struct facts facts;
-    char text[512];
-    char advice[ADVICE_SIZE];
     struct spec_service *spec = &group.state->spec.services[0];
     spec_add_capacity(&group.state->spec, "app")->replicas = 12;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -430,15 +435,15 @@ TEST(test_too_little_capacity, SHOWN) {
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.copies = tell_copies;
     facts.readings_context = &copies;
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_true(is_short_of_capacity(&facts));
     spec->capacity[0].replicas = 5; /* fewer will do */
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
     copies = (struct copies_facts){.words = "not read yet"};
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
     copies = (struct copies_facts){.read_ms = 1, .words = "no answer"};
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_true(is_short_of_capacity(&facts));
     (void)TEXT_COPY(spec->capacity[0].name, "another");
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
 }
 
 TEST(test_a_standby_that_is_raised_early, SHOWN) {
@@ -492,8 +497,6 @@ TEST(test_a_number_that_is_set_back, SHOWN) {
     struct copies_facts copies = {
         .known = true, .asked = 2, .read_ms = 1, .words = "", .manager = "argocd"};
     struct facts facts;
-    char text[512];
-    char advice[ADVICE_SIZE];
     (void)spec_add_capacity(&group.state->spec, "app");
     group_service(&group)->peaks[0] = 13;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
@@ -505,32 +508,30 @@ TEST(test_a_number_that_is_set_back, SHOWN) {
     facts.copies = tell_copies;
     facts.readings_context = &copies;
     copies.epoch = epoch - 1; /* the standby's number, before the move */
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
     copies.epoch = epoch;
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
-    assert_non_null(strstr(text, "argocd has set the number back to 2 of 13"));
+    assert_true(is_short_of_capacity(&facts));
+    assert_non_null(strstr(shortage.text, "argocd has set the number back to 2 of 13"));
     copies.manager = "noctuactl of a cron job"; /* a command in the words isn't the advice */
     keep(document_status(&facts));
     expect_text("concerns.0.command", "noctuactl capacity nocturnal");
     copies.asked = 12;
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
     copies.asked = 2;
     copies.scales_to = 20;
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_true(is_short_of_capacity(&facts));
     facts.wall_ms += 86400000; /* the autoscaler follows the load again */
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
     copies.scales_to = 4;
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_true(is_short_of_capacity(&facts));
     group.state->spec.services[0].capacity[0].replicas = 2;
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
 }
 
 TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
     struct copies_facts copies = {
         .known = true, .asked = 2, .read_ms = 1, .words = "", .epoch = UINT64_MAX};
     struct facts facts;
-    char text[512];
-    char advice[ADVICE_SIZE];
     (void)spec_add_capacity(&group.state->spec, "app");
     group.state->spec.services[0].capacity[0].replicas = 6;
     group.state->feature_level = 2;
@@ -539,17 +540,17 @@ TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.copies = tell_copies;
     facts.readings_context = &copies;
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
     struct command *command = group_new(COMMAND_FEATURE);
     command->feature.level = 3;
     assert_int_equal(group_do(&group, command), CORE_OK);
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
     group_carry_out(&group);
-    assert_false(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_false(is_short_of_capacity(&facts));
     assert_int_equal(group_move(&group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
     group_carry_out(&group);
-    assert_true(document_short_of_capacity(&facts, 0, text, sizeof text, advice));
+    assert_true(is_short_of_capacity(&facts));
 }
 
 static struct run *add_run(uint64_t number, enum run_phase phase) {
