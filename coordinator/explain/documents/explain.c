@@ -69,11 +69,8 @@ struct story {
 /* Returns the newest event that ended a suspicion or a move of the service, or NULL if no such
  * event is kept. */
 static const struct event *find_last_ending(const struct state *state, const char *service) {
-    for (uint64_t number = state->event_count; number > 0; number--) {
-        const struct event *event = past_find_event(state, number);
-        if (event == NULL) {
-            return NULL;
-        }
+    const struct event *event;
+    for (uint64_t n = state->event_count; (event = past_find_event(state, n)) != NULL; n--) {
         bool ends = event->kind == EVENT_MOVE_ENDED || event->kind == EVENT_LAPSED ||
                     event->kind == EVENT_UNSUSPECT;
         if (ends && text_equal(event->service, service)) {

@@ -180,11 +180,9 @@ static uint64_t event_took_ms(const struct state *state, const struct event *eve
     bool of_move = event->kind == EVENT_MOVE_ENDED;
     bool of_step = event->kind == EVENT_ACCEPTED || event->kind == EVENT_STEP_DONE ||
                    event->kind == EVENT_STEP_REFUSED;
-    for (uint64_t n = number - 1; (of_move || of_step) && n > 0; n--) {
-        const struct event *before = past_find_event(state, n);
-        if (before == NULL) {
-            break;
-        }
+    const struct event *before;
+    for (uint64_t n = number - 1;
+         (of_move || of_step) && (before = past_find_event(state, n)) != NULL; n--) {
         if (!text_equal(before->service, event->service) || before->epoch != event->epoch) {
             continue;
         }
@@ -303,8 +301,7 @@ static void append_done_but_open(const struct state *state, const struct history
 static json_t *history_moves(const struct state *state, const struct history_query *query) {
     json_t *rows = json_array();
     append_done_but_open(state, query, rows);
-    uint64_t kept = state->move_count < MOVE_MAX ? state->move_count : MOVE_MAX;
-    for (uint64_t i = 0; i < kept; i++) {
+    for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
         bool fits = service_matches(query, move->service) &&
                     (query->epoch == 0 || query->epoch == move->epoch);
@@ -327,21 +324,13 @@ static bool event_fits(const struct history_query *query, const struct event *ev
 
 /* Returns the newest HISTORY_EVENT_MAX events that match the query, oldest first. */
 static json_t *history_events(const struct state *state, const struct history_query *query) {
-    uint64_t first = state->event_count + 1;
-    uint32_t count = 0;
-    while (first > 1 && count < HISTORY_EVENT_MAX) {
-        const struct event *event = past_find_event(state, first - 1);
-        if (event == NULL) {
-            break;
-        }
-        count += event_fits(query, event);
-        first--;
-    }
     json_t *rows = json_array();
-    for (uint64_t number = first; number <= state->event_count; number++) {
-        const struct event *event = past_find_event(state, number);
-        if (event != NULL && event_fits(query, event)) {
-            document_append(rows, document_timed_event(state, number));
+    const struct event *event;
+    for (uint64_t number = state->event_count; (event = past_find_event(state, number)) != NULL &&
+                                               json_array_size(rows) < HISTORY_EVENT_MAX;
+         number--) {
+        if (event_fits(query, event)) {
+            (void)json_array_insert_new(rows, 0, document_timed_event(state, number));
         }
     }
     return rows;
