@@ -312,8 +312,7 @@ static bool override_holds(const struct facts *facts, uint32_t index, enum overr
                            struct concern *concern) {
     assert(index < facts->state->override_count);
     const struct override *override = &facts->state->overrides[index];
-    bool has_expired = override->until_ms != 0 && facts->state->time_ms >= override->until_ms;
-    if (override->kind != kind || has_expired) {
+    if (!override_applies(facts->state, override, kind, override->service, override->region)) {
         return false;
     }
     describe_override(facts, override, concern);

@@ -232,8 +232,7 @@ static json_t *overrides_of(const struct state *state, const char *service) {
     json_t *rows = json_array();
     for (uint32_t i = 0; i < state->override_count; i++) {
         const struct override *override = &state->overrides[i];
-        bool over = override->until_ms != 0 && state->time_ms >= override->until_ms;
-        if (!over && (override->service[0] == '\0' || text_equal(override->service, service))) {
+        if (override_applies(state, override, override->kind, service, override->region)) {
             document_append(rows, override_row(override));
         }
     }

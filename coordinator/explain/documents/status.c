@@ -25,12 +25,10 @@
 #include "explain/promises.h"
 #include "explain/words.h"
 
-static const struct override *find_override(const struct facts *facts, enum override_kind kind,
-                                            uint32_t service, uint32_t region) {
-    const struct state *state = facts->state;
-    const char *name = document_region_name(state, region);
-    return state_override(state, kind, state->services[service].name,
-                          name[0] == '\0' ? NULL : name);
+/* Whether a veto or a pause covers the service, or a maintenance covers its active region. */
+static bool has_override(const struct state *state, const struct service *s,
+                         enum override_kind kind) {
+    return state_override(state, kind, s->name, document_region_name(state, s->active)) != NULL;
 }
 
 static const char *suspect_state(const struct facts *facts, uint32_t service) {
@@ -69,11 +67,10 @@ const char *document_service_state(const struct facts *facts, uint32_t service) 
     if (concern_find_zone_pointing_elsewhere(facts, service, &elsewhere)) {
         return "records-elsewhere";
     }
-    if (find_override(facts, OVERRIDE_VETO, service, NONE_INDEX) != NULL ||
-        (s->suspect.open && s->suspect.rejected)) {
+    if (has_override(facts->state, s, OVERRIDE_VETO) || (s->suspect.open && s->suspect.rejected)) {
         return "vetoed";
     }
-    if (find_override(facts, OVERRIDE_PAUSE, service, NONE_INDEX) != NULL) {
+    if (has_override(facts->state, s, OVERRIDE_PAUSE)) {
         return "paused";
     }
     if (s->suspect.open) {
@@ -86,7 +83,7 @@ const char *document_service_state(const struct facts *facts, uint32_t service) 
     if (errors_are_seen(facts->state, service, s->active)) {
         return "errors";
     }
-    if (find_override(facts, OVERRIDE_MAINTENANCE, service, s->active) != NULL) {
+    if (has_override(facts->state, s, OVERRIDE_MAINTENANCE)) {
         return "maintenance";
     }
     return facts_lacks_quorum(facts) ? "unknown" : "ok";
@@ -167,7 +164,7 @@ static struct next if_active_died(const struct facts *facts, uint32_t service, u
     if (spec->mode == MODE_OBSERVE) {
         return stays("observe", "nothing: observe");
     }
-    if (find_override(facts, OVERRIDE_MAINTENANCE, service, s->active) != NULL) {
+    if (has_override(facts->state, s, OVERRIDE_MAINTENANCE)) {
         return stays("maintenance", "nothing: in maintenance");
     }
     if (to == NONE_INDEX) {
@@ -400,18 +397,9 @@ static const char *automation_word(const struct facts *facts) {
     if (state->halted) {
         return "halted";
     }
-    if (facts_lacks_quorum(facts)) {
-        return "off";
-    }
-    for (uint32_t i = 0; i < state->override_count; i++) {
-        const struct override *override = &state->overrides[i];
-        bool over = override->until_ms != 0 && state->time_ms >= override->until_ms;
-        bool holds = override->kind == OVERRIDE_PAUSE || override->kind == OVERRIDE_VETO;
-        if (holds && !over && override->service[0] == '\0') {
-            return "off";
-        }
-    }
-    return "on";
+    bool is_held = state_override(state, OVERRIDE_PAUSE, NULL, NULL) != NULL ||
+                   state_override(state, OVERRIDE_VETO, NULL, NULL) != NULL;
+    return is_held || facts_lacks_quorum(facts) ? "off" : "on";
 }
 
 static json_t *nodes_seen(const struct facts *facts) {
