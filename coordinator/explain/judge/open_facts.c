@@ -8,7 +8,6 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "explain/check_doubt.h"
 #include "explain/own_words.h"
 #include "explain/words.h"
 
@@ -220,18 +219,12 @@ static void find_backup(const void *context, uint32_t service, uint32_t backup,
                                  .trouble = reduce(open, service, advice_status, found.trouble)};
 }
 
-static struct check_doubt find_check_doubt(const void *context, uint32_t service, uint32_t region,
-                                           uint32_t check) {
-    const struct facts *full = open_of(context)->full;
-    return full->check_doubt(full->readings_context, service, region, check);
-}
-
 /* --- the copy --- */
 
 /* For each callback of the unfiltered facts, gives the HTTP port's facts a wrapper that filters the
- * texts in the callback's result. The members `names`, `alarm_doubts` and `troubles` stay NULL,
- * because they are only used for warnings of `noctuactl ready`, which the HTTP port doesn't
- * show. */
+ * texts in the callback's result. The members `names`, `check_doubt`, `alarm_doubts` and `troubles`
+ * stay NULL, because they are only used for warnings of `noctuactl ready`, which the HTTP port
+ * doesn't show. */
 static void copy_readings(struct open_facts *open) {
     const struct facts *full = open->full;
     struct facts *facts = &open->facts;
@@ -244,7 +237,6 @@ static void copy_readings(struct open_facts *open) {
     facts->dns = full->dns == NULL ? NULL : find_dns;
     facts->served = full->served == NULL ? NULL : find_served;
     facts->backup = full->backup == NULL ? NULL : find_backup;
-    facts->check_doubt = full->check_doubt == NULL ? NULL : find_check_doubt;
 }
 
 const struct facts *open_facts_init(struct open_facts *open, const struct facts *full) {
