@@ -122,9 +122,9 @@ static const struct row rows[] = {
         "The newest backup in S3 is too old, or there is none.", NULL),
     ROW("BACKUP SMALL",        SERVICE,  NOW,  BACKUP_SMALL,      backup_bad,        "has a backup that is much smaller than usual",
         "The newest backup is empty or below `min_size`.", NULL),
-    ROW("CLOCKS DIFFER",       GROUP,    NOW,  CLOCKS_DIFFER,     clocks_differ,     NULL,
+    ROW("CLOCKS DIFFER",       GROUP,    NOW,  CLOCKS_DIFFER,     clocks,            NULL,
         "No majority of clocks agrees within 5 s, so nothing moves automatically.", NULL),
-    ROW("CLOCK WRONG",         GROUP,    NOW,  CLOCK_WRONG,       clock_wrong,       NULL,
+    ROW("CLOCK WRONG",         GROUP,    NOW,  CLOCK_WRONG,       clocks,            NULL,
         "One node's clock is more than 5 s off.", NULL),
     ROW("CERTIFICATE",         NODE,     NOW,  CERTIFICATE,       certificate,       NULL,
         "A node's certificate, CA or revocation list expires within 7 days. After that, the "

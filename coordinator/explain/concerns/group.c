@@ -163,25 +163,20 @@ bool concern_state_damaged(const struct facts *facts, uint32_t group, struct con
     return true;
 }
 
-static bool clocks_have_trouble(const struct facts *facts, enum clock_trouble trouble,
-                                const char *sentence, struct concern *concern) {
-    if (document_clock_line(facts, concern->text, sizeof concern->text) != trouble) {
+/* Detects both clocks that differ and a single wrong clock. `concern->alarm` selects the problem.
+ */
+bool concern_clocks(const struct facts *facts, uint32_t group, struct concern *concern) {
+    (void)group;
+    enum clock_trouble wanted =
+        concern->alarm == ALARM_CLOCKS_DIFFER ? CLOCKS_DIFFER : CLOCKS_WRONG;
+    if (document_clock_line(facts, concern->text, sizeof concern->text) != wanted) {
         return false;
     }
     concern->page_after_ms = CLOCKS_STEADY_MS;
-    concern_say(concern->sentence, "%s", sentence);
+    concern_say(concern->sentence, "%s",
+                wanted == CLOCKS_DIFFER ? "Nothing moves by itself: the nodes' clocks differ."
+                                        : "A node's clock is wrong.");
     return true;
-}
-
-bool concern_clocks_differ(const struct facts *facts, uint32_t group, struct concern *concern) {
-    (void)group;
-    return clocks_have_trouble(facts, CLOCKS_DIFFER,
-                               "Nothing moves by itself: the nodes' clocks differ.", concern);
-}
-
-bool concern_clock_wrong(const struct facts *facts, uint32_t group, struct concern *concern) {
-    (void)group;
-    return clocks_have_trouble(facts, CLOCKS_WRONG, "A node's clock is wrong.", concern);
 }
 
 /* Whether a node's certificate or revocation list expires soon. The leader shows this concern for

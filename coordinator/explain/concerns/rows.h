@@ -10,7 +10,6 @@
 #ifndef EXPLAIN_CONCERNS_ROWS_H
 #define EXPLAIN_CONCERNS_ROWS_H
 
-#include "base/advice.h"
 #include "explain/concern.h"
 #include "explain/facts.h"
 
@@ -25,9 +24,9 @@ concern_test concern_standby_raised;
 concern_test concern_standby_errors;
 /* group.c */
 concern_test concern_no_quorum, concern_halted, concern_recovered, concern_state_damaged,
-    concern_clocks_differ, concern_clock_wrong, concern_certificate, concern_misconfigured,
-    concern_few_observers, concern_pause_forgotten, concern_veto, concern_pause,
-    concern_maintenance, concern_certificate_files, concern_older_crl, concern_broken_config;
+    concern_clocks, concern_certificate, concern_misconfigured, concern_few_observers,
+    concern_pause_forgotten, concern_veto, concern_pause, concern_maintenance,
+    concern_certificate_files, concern_older_crl, concern_broken_config;
 /* moves.c */
 concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving;
 /* turns.c */

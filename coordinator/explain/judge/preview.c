@@ -180,6 +180,14 @@ static void read_standby_gates(const struct facts *facts, struct move_preview *r
     }
 }
 
+/* Makes the gate `target_ready` fail with this value, unless the person skips the gate. */
+static void close_ready_gate(struct move_preview *preview, uint64_t value) {
+    bool is_skipped = (preview->skipped_gates & GATE_BIT(GATE_TARGET_READY)) != 0;
+    preview->gates[GATE_TARGET_READY] =
+        (struct gate_reading){.result = is_skipped ? GATE_SKIPPED : GATE_FAIL, .value = value};
+    preview->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
+}
+
 /* Adds a switchover's own conditions to the gate `target_ready`. Only the leader reads the zones,
  * so state_apply doesn't verify them. */
 static void read_switchover_gate(const struct facts *facts, struct move_preview *ret) {
@@ -190,17 +198,13 @@ static void read_switchover_gate(const struct facts *facts, struct move_preview 
         is_ruled && state->services[ret->service].suspect.open &&
         ret->to != state->services[ret->service].active &&
         (!errors_are_the_reason(state, ret->service) || errors_became_death(state, ret->service));
-    bool is_skipped = (ret->skipped_gates & GATE_BIT(GATE_TARGET_READY)) != 0;
     bool lacks_dns = !dns_can_follow(facts, ret->service, ret->to);
     if (gate->result != GATE_PASS) {
         return;
     }
     if (needs_failover ||
         (lacks_dns && state->spec.services[ret->service].policy.switchover_needs_dns)) {
-        *gate = (struct gate_reading){.result = is_skipped ? GATE_SKIPPED : GATE_FAIL,
-                                      .value = needs_failover ? GATE_TARGET_NEEDS_FAILOVER
-                                                              : GATE_TARGET_LACKS_DNS};
-        ret->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
+        close_ready_gate(ret, needs_failover ? GATE_TARGET_NEEDS_FAILOVER : GATE_TARGET_LACKS_DNS);
     } else if (lacks_dns && is_ruled) {
         /* The preview warns of this, so the rule won't end the move because of it. */
         gate->value = GATE_TARGET_LACKS_DNS;
@@ -212,13 +216,10 @@ static void read_switchover_gate(const struct facts *facts, struct move_preview 
 static void read_signing_gate(const struct facts *facts, struct move_preview *ret) {
     const struct service *s = &facts->state->services[ret->service];
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
-    bool is_skipped = (ret->skipped_gates & GATE_BIT(GATE_TARGET_READY)) != 0;
     if (gate->result == GATE_PASS && ret->to != s->active && !s->half_moved &&
         votes_say_alive(facts->state, ret->service, s->active) &&
         dns_find_unsigned_zone(facts, ret->service) != NULL) {
-        *gate = (struct gate_reading){.result = is_skipped ? GATE_SKIPPED : GATE_FAIL,
-                                      .value = GATE_TARGET_UNSIGNED};
-        ret->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
+        close_ready_gate(ret, GATE_TARGET_UNSIGNED);
     }
 }
 

@@ -5,7 +5,6 @@
 #include "explain/waiting_steps.h"
 
 #include "core/move.h"
-#include "core/pending.h"
 #include "explain/course.h"
 
 static bool waits(const struct execution *execution, uint32_t i) {
