@@ -234,7 +234,10 @@ void alarms_judge(struct alarms *alarms, const struct facts *facts) {
     note_old_keys(alarms, facts);
     check_last_word(alarms, facts->now_ms);
     pager_send(alarms->pager);
-    incident_memory_save_and_share(alarms, facts);
+    incident_memory_save(alarms);
+    if (facts->leads) {
+        incident_memory_share(alarms, facts);
+    }
     pager_set_well(alarms->pager, facts->caught_up && has_quorum(facts) && !facts->state->halted);
 }
 

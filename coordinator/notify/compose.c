@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "core/standing.h"
+#include "explain/words.h"
 
 #define ABORTED_TEXT                                                                               \
     "Update: We are closing this incident of $service. No more updates will follow."
@@ -14,10 +15,6 @@
 struct words {
     char reason[REASON_SIZE], cause[REASON_SIZE], status[REASON_SIZE], eta[32];
 };
-
-static const char *region_of(const struct state *state, uint32_t region) {
-    return region < state->spec.region_count ? state->spec.regions[region].name : "";
-}
 
 static const struct service *service_of(const struct subject *subject) {
     return &subject->state->services[subject->service];
@@ -68,8 +65,8 @@ static void begin_message(const struct subject *subject, enum message_kind kind,
     (void)TEXT_COPY(ret->cluster, state->cluster);
     (void)TEXT_COPY(ret->service, service->name);
     if (is_move) {
-        (void)TEXT_COPY(ret->from, region_of(state, service->execution.from));
-        (void)TEXT_COPY(ret->to, region_of(state, service->execution.to));
+        (void)TEXT_COPY(ret->from, document_region_name(state, service->execution.from));
+        (void)TEXT_COPY(ret->to, document_region_name(state, service->execution.to));
     }
     (void)snprintf(ret->title, sizeof ret->title, "%s: %s", service->name, titles[ret->occasion]);
 }
@@ -85,7 +82,7 @@ static const char *write_interval(uint64_t every_ms, char text[TEXT_DURATION_SIZ
 
 static void write_text(const struct subject *subject, const char *text, const struct words *words,
                        struct message *message) {
-    const char *region = region_of(subject->state, service_of(subject)->active);
+    const char *region = document_region_name(subject->state, service_of(subject)->active);
     char every[TEXT_DURATION_SIZE];
     const struct notify_values values = {
         .service = message->service,
@@ -99,8 +96,7 @@ static void write_text(const struct subject *subject, const char *text, const st
         .eta = words->eta,
         .every = write_interval(subject->own->every_ms, every),
     };
-    struct buffer out;
-    buffer_init(&out, 0);
+    struct buffer out = {0};
     notify_write(text, &values, &out);
     (void)snprintf(message->text, sizeof message->text, "%s", out.data == NULL ? "" : out.data);
     (void)text_clean(message->text); /* perhaps cut within a character */
@@ -111,7 +107,7 @@ static void write_text(const struct subject *subject, const char *text, const st
 
 static void describe_progress(const struct state *state, const struct execution *execution,
                               char status[REASON_SIZE]) {
-    const char *to = region_of(state, execution->to);
+    const char *to = document_region_name(state, execution->to);
     uint32_t done = 0;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         done += execution->steps[i].phase == STEP_DONE;
@@ -124,9 +120,10 @@ static void describe_progress(const struct state *state, const struct execution 
         (void)snprintf(status, REASON_SIZE, "it runs in %s", to);
     } else if (execution->result == RESULT_HALF_MOVED) {
         (void)snprintf(status, REASON_SIZE, "a part of it is still in %s",
-                       region_of(state, execution->from));
+                       document_region_name(state, execution->from));
     } else if (execution->withdrawn) {
-        (void)snprintf(status, REASON_SIZE, "it stays in %s", region_of(state, execution->from));
+        (void)snprintf(status, REASON_SIZE, "it stays in %s",
+                       document_region_name(state, execution->from));
     } else {
         (void)text_copy(status, REASON_SIZE,
                         execution->result == RESULT_CANCELLED ? "it was cancelled"

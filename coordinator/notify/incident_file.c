@@ -59,8 +59,7 @@ enum error_code incident_file_write(const struct node_config *config, const stru
 }
 
 enum error_code incident_file_create(const struct node_config *config, struct error *error) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     codec_begin_incidents(&text);
     codec_end_incidents(&text);
     enum error_code code = incident_file_write(config, &text, error);

@@ -131,7 +131,7 @@ void incident_memory_save(struct alarms *alarms) {
     buffer_finish(&text);
 }
 
-static void share_with_followers(struct alarms *alarms, const struct facts *facts) {
+void incident_memory_share(struct alarms *alarms, const struct facts *facts) {
     struct incident_memory *memory = &alarms->memory;
     struct buffer text;
     buffer_init(&text, INCIDENT_TEXT_MAX);
@@ -150,11 +150,4 @@ static void share_with_followers(struct alarms *alarms, const struct facts *fact
         replace_text(&memory->shared, &text);
     }
     buffer_finish(&text);
-}
-
-void incident_memory_save_and_share(struct alarms *alarms, const struct facts *facts) {
-    incident_memory_save(alarms);
-    if (facts->leads) {
-        share_with_followers(alarms, facts);
-    }
 }

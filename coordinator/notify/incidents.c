@@ -342,13 +342,12 @@ static const struct watch *find_example(const struct incidents *incidents,
 static void begin_region_incident(struct incidents *incidents, const struct crowd *crowd,
                                   uint64_t now_ms) {
     const struct watch *example = find_example(incidents, crowd);
-    struct buffer names;
+    struct buffer names = {0};
     char detail[PAGER_DETAIL_SIZE] = "";
     struct watch *watch;
     uint32_t count = crowd->grouped_count + crowd->waiting_count;
     uint32_t named_count = 0, served_count = 0;
     bool is_cut = example->statement_length > EXAMPLE_MAX_BYTES;
-    buffer_init(&names, 0);
     (void)TEXT_APPEND(detail, "%u services: %.*s%s. Affected in %s:", count,
                       is_cut ? EXAMPLE_MAX_BYTES : (int)example->statement_length, example->line,
                       is_cut ? ".." : "", crowd->region);

@@ -130,8 +130,7 @@ bool letter_send_mail(struct letter *letter, char *login) {
     if (colon != NULL) {
         *colon = '\0';
     }
-    struct buffer body;
-    buffer_init(&body, 0);
+    struct buffer body = {0};
     message_for_mail(&letter->message, receiver, clock_wall_ms(&messenger->clock), &body);
     const struct mail mail = {
         .url = receiver->server,

@@ -17,8 +17,7 @@ static void set(json_t *object, const char *key, const char *value) {
 
 /* Escapes &, < and >, because Slack and Statuspage both read <...> as markup. */
 static json_t *escaped(const char *text) {
-    struct buffer out;
-    buffer_init(&out, 0);
+    struct buffer out = {0};
     for (; *text != '\0'; text++) {
         (void)(*text == '&'   ? buffer_append_text(&out, "&amp;")
                : *text == '<' ? buffer_append_text(&out, "&lt;")

@@ -78,8 +78,8 @@ enum leaders_word incident_memory_leaders_word(const struct incident_memory *mem
                                                const struct incident_key *key, uint64_t now_ms);
 /* Saves the open incidents. */
 void incident_memory_save(struct alarms *alarms);
-/* The same, but a leader also sends them to the other nodes. */
-void incident_memory_save_and_share(struct alarms *alarms, const struct facts *facts);
+/* Sends the open incidents to the other nodes. Only the leader calls this function. */
+void incident_memory_share(struct alarms *alarms, const struct facts *facts);
 
 /* --- incident_file.c --- */
 
