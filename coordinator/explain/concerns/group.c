@@ -163,8 +163,7 @@ bool concern_state_damaged(const struct facts *facts, uint32_t group, struct con
     return true;
 }
 
-/* Detects both clocks that differ and a single wrong clock. `concern->alarm` selects the problem.
- */
+/* Detects clocks that differ, or a single wrong clock. `concern->alarm` selects the problem. */
 bool concern_clocks(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     enum clock_trouble wanted =
