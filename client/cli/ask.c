@@ -196,7 +196,7 @@ struct watching {
 
 /* The leader tells once why a step must be tried again. `history` lists each attempt. */
 static bool is_retry(const json_t *event) {
-    return text_equal(field_text(event, "kind"), "attempt") && field_u64(event, "value") > 1;
+    return field_is(event, "kind", "attempt") && field_u64(event, "value") > 1;
 }
 
 static bool on_events(void *context, const Noctua__Reply *reply) {

@@ -25,16 +25,8 @@ static json_t *rows_of(const json_t *document) {
     return json_object_get(document, "services");
 }
 
-static bool is_in_state(const json_t *row, const char *state) {
-    return text_equal(field_text(row, "state"), state);
-}
-
 static size_t count_state(const json_t *document, const char *state) {
-    size_t count = 0;
-    for (size_t i = 0; i < json_array_size(rows_of(document)); i++) {
-        count += is_in_state(json_array_get(rows_of(document), i), state);
-    }
-    return count;
+    return rows_count(rows_of(document), "state", state);
 }
 
 static void set_state(json_t *row, const char *state, const char *why, const char *command) {
@@ -47,10 +39,11 @@ static void set_state(json_t *row, const char *state, const char *why, const cha
 /* --- showing --- */
 
 static const char *as_action(struct cell *cell) {
-    return is_in_state(cell->row, "skipped")    ? "(see below)"
-           : is_in_state(cell->row, "released") ? "(stays released)"
-           : is_in_state(cell->row, "waits")    ? cell_printf(cell, "%s (under way)", as_text(cell))
-                                                : as_text(cell);
+    return field_is(cell->row, "state", "skipped")    ? "(see below)"
+           : field_is(cell->row, "state", "released") ? "(stays released)"
+           : field_is(cell->row, "state", "waits")
+               ? cell_printf(cell, "%s (under way)", as_text(cell))
+               : as_text(cell);
 }
 
 static const struct column columns[] = {
@@ -67,9 +60,9 @@ static void print_reasons(const json_t *document, const char *state, const char 
                           FILE *out) {
     for (size_t i = 0; i < json_array_size(rows_of(document)); i++) {
         const json_t *row = json_array_get(rows_of(document), i);
-        const char *found = is_in_state(row, "skipped") ? field_text(row, "found") : "";
+        const char *found = field_is(row, "state", "skipped") ? field_text(row, "found") : "";
         const char *command = field_text(row, "command");
-        if (is_in_state(row, state) && !field_is_null(row, "why")) {
+        if (field_is(row, "state", state) && !field_is_null(row, "why")) {
             (void)fprintf(out, "%s  %s%s%s%s: %s%s%s\n", heading, field_text(row, "name"),
                           found[0] == '\0' ? "" : " (", found, found[0] == '\0' ? "" : ")",
                           field_text(row, "why"), command[0] == '\0' ? "" : ": ", command);
@@ -149,20 +142,13 @@ static int begin_adoption(struct session *session, json_t *row) {
 /* `row` describes a service whose adoption is unfinished. Updates the row from the leader's latest
  * list of adoptions, `progress`. Returns true if the row's state has changed. */
 static bool take_progress(json_t *row, const json_t *progress) {
-    const json_t *now = NULL;
-    for (size_t i = 0; i < json_array_size(progress); i++) {
-        const json_t *other = json_array_get(progress, i);
-        if (text_equal(field_text(other, "name"), field_text(row, "name")) &&
-            field_u64(other, "epoch") == field_u64(row, "epoch")) {
-            now = other;
-        }
-    }
-    if (now == NULL) {
+    const json_t *now = rows_find(progress, "name", field_text(row, "name"));
+    if (now == NULL || field_u64(now, "epoch") != field_u64(row, "epoch")) {
         set_state(row, "stopped", "another operation has followed its adoption",
                   ADVICE(status, field_text(row, "name")));
         return true;
     }
-    bool has_changed = !is_in_state(row, field_text(now, "state"));
+    bool has_changed = !field_is(row, "state", field_text(now, "state"));
     set_state(row, field_text(now, "state"), field_text(now, "why"), field_text(now, "command"));
     return has_changed;
 }
@@ -180,7 +166,7 @@ static int follow(struct session *session, json_t *document) {
         uint64_t now_ms = clock_boottime_ms(&clock_system);
         for (size_t i = 0; status == EXIT_DONE && i < json_array_size(rows_of(document)); i++) {
             json_t *row = json_array_get(rows_of(document), i);
-            bool is_open = is_in_state(row, "waits") || is_in_state(row, "owes");
+            bool is_open = field_is(row, "state", "waits") || field_is(row, "state", "owes");
             changed_ms = is_open && take_progress(row, rows_of(progress)) ? now_ms : changed_ms;
         }
         json_decref(progress);
@@ -207,7 +193,7 @@ static int carry_out(struct session *session, json_t *document) {
     int status = EXIT_DONE;
     for (size_t i = 0; status == EXIT_DONE && i < json_array_size(rows_of(document)); i++) {
         json_t *row = json_array_get(rows_of(document), i);
-        status = is_in_state(row, "planned") ? begin_adoption(session, row) : EXIT_DONE;
+        status = field_is(row, "state", "planned") ? begin_adoption(session, row) : EXIT_DONE;
     }
     status = status == EXIT_DONE ? follow(session, document) : status;
     output_document(session->options, document, view_outcome);

@@ -23,14 +23,6 @@ static void view_receivers(const json_t *document, FILE *out) {
     table_show(table_of(columns, document, "receivers"), out);
 }
 
-static size_t count_results(const json_t *rows, const char *result) {
-    size_t count = 0;
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        count += text_equal(field_text(json_array_get(rows, i), "result"), result);
-    }
-    return count;
-}
-
 /* Appends a row for each of the node's receivers, or one row that says why the node wasn't tested.
  * Returns an exit code other than EXIT_DONE only if no other node could be tested either. */
 static int test_node(struct session *session, const char *node, uint64_t for_ms, json_t *rows) {
@@ -40,7 +32,7 @@ static int test_node(struct session *session, const char *node, uint64_t for_ms,
     request.for_ms = for_ms;
     struct answer answer = session_ask(session, &request.base, ASK_ANY_NODE);
     request.for_ms = 0;
-    while (count_results(answer.document, "SILENT") > 0 &&
+    while (rows_count(answer.document, "result", "SILENT") > 0 &&
            clock_boottime_ms(&clock_system) < end_ms) {
         (void)answer_finish(&answer);
         (void)usleep(POLL_EVERY_MS * 1000);
@@ -76,9 +68,7 @@ static int test_all_nodes(struct session *session, uint64_t for_ms, json_t *rows
     size_t i;
     const json_t *node;
     json_array_foreach(json_object_get(nodes.document, "nodes"), i, node) {
-        bool is_member = !text_equal(field_text(node, "role"), "not added") &&
-                         !text_equal(field_text(node, "role"), "joining");
-        if (is_member && nodes.status == EXIT_DONE) {
+        if (node_is_voter(node) && nodes.status == EXIT_DONE) {
             nodes.status = test_node(session, field_text(node, "name"), for_ms, rows);
         }
     }
@@ -94,7 +84,7 @@ int run_alarm_test(const struct options *options) {
                      ? test_node(&session, options->arguments[0], for_ms, rows)
                      : test_all_nodes(&session, for_ms, rows);
     session_end(&session);
-    size_t reached = count_results(rows, "reached");
+    size_t reached = rows_count(rows, "result", "reached");
     if (status == EXIT_DONE) {
         output_result(options, json_pack("{s:O}", "receivers", rows), view_receivers);
         status = reached > 0 && reached == json_array_size(rows) ? EXIT_DONE : EXIT_REFUSED;

@@ -25,15 +25,6 @@ static const struct column columns[] = {
     {0},
 };
 
-static json_t *find_row(const json_t *rows, const char *key, const char *value) {
-    for (size_t i = 0; i < json_array_size(rows); i++) {
-        if (text_equal(field_text(json_array_get(rows, i), key), value)) {
-            return json_array_get(rows, i);
-        }
-    }
-    return NULL;
-}
-
 /* A leader that runs version 0.4.0 sends a `status` without the key `approvals`, which lists the
  * failovers that wait for approval. Builds that list for `region` from the table of services in
  * `status`. */
@@ -43,8 +34,8 @@ static json_t *approvals_in_table(const json_t *status, const char *region) {
     const json_t *row;
     json_array_foreach(json_object_get(status, "services"), i, row) {
         uint64_t epoch = field_u64(row, "epoch") + 1;
-        if (text_equal(field_text(row, "if_active_died"), "waits for approval") &&
-            text_equal(field_text(row, "suspect_region"), region)) {
+        if (field_is(row, "if_active_died", "waits for approval") &&
+            field_is(row, "suspect_region", region)) {
             (void)json_array_append_new(
                 rows, json_pack("{s:s, s:s, s:I, s:O?}", "name", field_text(row, "name"), "to",
                                 field_text(row, "target"), "epoch", (json_int_t)epoch, "lag_ms",
@@ -67,7 +58,7 @@ static json_t *ask_status(struct session *session, int *ret_result) {
  * leave `region`, or NULL if `status` lists none. `may_not`, if set, says why this user isn't
  * allowed to approve the move. */
 static json_t *waiting_in(const json_t *status, const char *region) {
-    return json_object_get(find_row(json_object_get(status, "approvals"), "region", region),
+    return json_object_get(rows_find(json_object_get(status, "approvals"), "region", region),
                            "services");
 }
 
@@ -95,8 +86,8 @@ static json_t *list_services(const json_t *status, const char *region) {
     }
     json_array_foreach(json_object_get(status, "concerns"), i, row) {
         const char *name = field_text(row, "service");
-        if (text_equal(field_text(row, "region"), region) &&
-            text_equal(field_text(row, "level"), "now") && json_object_get(seen, name) == NULL) {
+        if (field_is(row, "region", region) && field_is(row, "level", "now") &&
+            json_object_get(seen, name) == NULL) {
             (void)json_array_append_new(left_out, json_string(name));
             (void)json_object_set_new(seen, name, json_true());
         }
@@ -104,7 +95,7 @@ static json_t *list_services(const json_t *status, const char *region) {
     json_decref(seen);
     json_t *elsewhere = json_array();
     json_array_foreach(json_object_get(status, "approvals"), i, row) {
-        if (!text_equal(field_text(row, "region"), region)) {
+        if (!field_is(row, "region", region)) {
             (void)json_array_append(elsewhere, json_object_get(row, "command"));
         }
     }
@@ -186,16 +177,16 @@ static void set_result(const struct options *options, json_t *row, const char *r
 static int approve(struct session *session, json_t *row, const json_t *status) {
     const struct options *options = session->options;
     const char *name = field_text(row, "name");
-    const json_t *service = find_row(json_object_get(status, "services"), "name", name);
+    const json_t *service = rows_find(json_object_get(status, "services"), "name", name);
     const json_t *move = json_object_get(service, "move");
-    const json_t *proposed = find_row(waiting_in(status, options->from), "name", name);
+    const json_t *proposed = rows_find(waiting_in(status, options->from), "name", name);
     if (field_u64(move, "epoch") == field_u64(row, "epoch") &&
-        text_equal(field_text(move, "to"), field_text(row, "to")) && proposed == NULL) {
+        field_is(move, "to", field_text(row, "to")) && proposed == NULL) {
         set_result(options, row, "moved", "its move has begun meanwhile");
         return EXIT_DONE;
     }
     if (field_u64(proposed, "epoch") != field_u64(row, "epoch") ||
-        !text_equal(field_text(proposed, "to"), field_text(row, "to"))) {
+        !field_is(proposed, "to", field_text(row, "to"))) {
         set_result(options, row, "changed", "NOT approved: this move is no longer proposed");
         return EXIT_PLAN_CHANGED;
     }
@@ -244,7 +235,7 @@ static int approve_next(struct session *session, struct approving *approving, js
         return approving->silence;
     }
     int code = approve(session, row, approving->status);
-    approving->silence = text_equal(field_text(row, "result"), "unknown") ? code : EXIT_DONE;
+    approving->silence = field_is(row, "result", "unknown") ? code : EXIT_DONE;
     return code;
 }
 

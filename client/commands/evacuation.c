@@ -31,8 +31,7 @@ static const json_t *find_concern(const json_t *status, const char *word, const 
     for (size_t i = 0; i < json_array_size(concerns); i++) {
         const json_t *concern = json_array_get(concerns, i);
         const char *whom = field_text(concern, "service");
-        if (text_equal(field_text(concern, "word"), word) &&
-            (whom[0] == '\0' || text_equal(whom, service)) &&
+        if (field_is(concern, "word", word) && (whom[0] == '\0' || text_equal(whom, service)) &&
             field_text(concern, "command")[0] != '\0') {
             return concern;
         }
@@ -89,7 +88,7 @@ static void take_capacity(struct evacuee *evacuee, const json_t *plan) {
     evacuee->capacity[0] = '\0';
     for (size_t i = 0; i < json_array_size(steps); i++) {
         const json_t *step = json_array_get(steps, i);
-        if (text_equal(field_text(step, "kind"), "scale")) {
+        if (field_is(step, "kind", "scale")) {
             (void)TEXT_APPEND(evacuee->capacity, "%s%s -> %s",
                               evacuee->capacity[0] == '\0' ? "" : ", ", field_text(step, "now"),
                               field_text(step, "then"));
@@ -148,13 +147,13 @@ static const json_t *move_out(const struct evacuation *evacuation, const json_t 
     const json_t *move = json_object_get(row, "move");
     const char *kind = field_text(move, "kind");
     bool moves = text_equal(kind, "failover") || text_equal(kind, "switchover");
-    bool out = text_equal(field_text(move, "from"), evacuation->region) &&
-               !text_equal(field_text(move, "to"), evacuation->region);
+    bool out =
+        field_is(move, "from", evacuation->region) && !field_is(move, "to", evacuation->region);
     return moves && out ? move : NULL;
 }
 
 static bool is_open(const json_t *move) {
-    return move != NULL && !text_equal(field_text(move, "phase"), "ended");
+    return move != NULL && !field_is(move, "phase", "ended");
 }
 
 /* Orders services by their recovery time objective (RTO), shortest first. Services with the same
@@ -214,7 +213,7 @@ static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t
     }
     /* If Noctua has undone the move, the undo is the service's last move. Don't show the undo's
      * result, because "done" would suggest that the service has left the region. */
-    if (text_equal(field_text(move, "turn"), "undo")) {
+    if (field_is(move, "turn", "undo")) {
         (void)TEXT_COPY(why, "its new region was down, so Noctua undoes the move");
     } else {
         (void)snprintf(why, sizeof why, "epoch %" PRIu64 ": %s", field_u64(move, "epoch"),
@@ -235,8 +234,8 @@ static bool has_users(const struct evacuation *evacuation, const json_t *row) {
     if (regions == NULL) {
         /* Older nodes don't send that key. Then a move out of the region must have ended whole. */
         const json_t *move = move_out(evacuation, row);
-        return move != NULL && (text_equal(field_text(row, "state"), "half-moved") ||
-                                (is_open(move) && !only_scales(move)));
+        return move != NULL &&
+               (field_is(row, "state", "half-moved") || (is_open(move) && !only_scales(move)));
     }
     bool has = false;
     for (size_t i = 0; i < json_array_size(regions); i++) {
@@ -268,7 +267,7 @@ static void take_left(const struct evacuation *evacuation, struct evacuee *evacu
     bool follows = is_open(move) && (evacuee->has_users || !only_scales(move));
     evacuee->state = follows ? EVACUEE_SWITCHED : EVACUEE_MOVED;
     (void)TEXT_COPY(evacuee->to, field_text(row, "active"));
-    if (!follows && text_equal(field_text(row, "state"), "half-moved")) {
+    if (!follows && field_is(row, "state", "half-moved")) {
         skip_ended(evacuee, json_object_get(row, "move"), status);
     } else if (!follows && evacuee->has_users) {
         skip_left_behind(evacuation, evacuee, status);
@@ -278,10 +277,10 @@ static void take_left(const struct evacuation *evacuation, struct evacuee *evacu
 /* Updates a service that is still active in the evacuated region. */
 static void take_there(struct evacuee *evacuee, const json_t *move, const json_t *row,
                        const json_t *status) {
-    bool is_down = text_equal(field_text(row, "verdict"), "down");
-    bool prepares = is_open(move) && text_equal(field_text(move, "phase"), "preparing");
+    bool is_down = field_is(row, "verdict", "down");
+    bool prepares = is_open(move) && field_is(move, "phase", "preparing");
     bool was_moved = evacuee->state >= EVACUEE_MOVING;
-    bool lapsed = was_moved && !is_open(move) && text_equal(field_text(move, "result"), "lapsed");
+    bool lapsed = was_moved && !is_open(move) && field_is(move, "result", "lapsed");
     evacuee->fails_over = is_down;
     if (((prepares && is_down) || lapsed) && evacuee->tries < EVACUATE_TRIES) {
         /* Request the move again. Either the region died while a switchover was still waiting for
@@ -290,7 +289,7 @@ static void take_there(struct evacuee *evacuee, const json_t *move, const json_t
         evacuee->state = EVACUEE_WAITS;
     } else if (is_open(move)) {
         evacuee->state = EVACUEE_MOVING;
-        evacuee->fails_over = text_equal(field_text(move, "kind"), "failover");
+        evacuee->fails_over = field_is(move, "kind", "failover");
         (void)TEXT_COPY(evacuee->to, field_text(move, "to"));
     } else if (was_moved) {
         skip_ended(evacuee, json_object_get(row, "move"), status);
@@ -301,7 +300,7 @@ static void take_row(const struct evacuation *evacuation, struct evacuee *evacue
                      const json_t *row, const json_t *status) {
     const json_t *move = move_out(evacuation, row);
     const json_t *course = json_object_get(row, "course");
-    evacuee->is_there = text_equal(field_text(row, "active"), evacuation->region);
+    evacuee->is_there = field_is(row, "active", evacuation->region);
     evacuee->has_users = has_users(evacuation, row);
     if (evacuee->is_there) {
         take_there(evacuee, move, row, status);
@@ -328,21 +327,19 @@ static void take_row(const struct evacuation *evacuation, struct evacuee *evacue
 
 void evacuation_take_status(struct evacuation *evacuation, const json_t *status) {
     const json_t *services = json_object_get(status, "services");
-    const json_t *regions = json_object_get(status, "regions");
+    const json_t *region =
+        rows_find(json_object_get(status, "regions"), "name", evacuation->region);
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *row = json_array_get(services, i);
         struct evacuee *evacuee = find(evacuation, field_text(row, "name"));
-        bool is_there = text_equal(field_text(row, "active"), evacuation->region);
+        bool is_there = field_is(row, "active", evacuation->region);
         if (evacuee != NULL || is_there || has_users(evacuation, row) ||
             is_open(move_out(evacuation, row))) {
             take_row(evacuation, evacuee == NULL ? add_row(evacuation, row) : evacuee, row, status);
         }
     }
-    for (size_t i = 0; i < json_array_size(regions); i++) {
-        const json_t *region = json_array_get(regions, i);
-        if (text_equal(field_text(region, "name"), evacuation->region)) {
-            evacuation->in_maintenance = field_true(region, "maintenance");
-        }
+    if (region != NULL) {
+        evacuation->in_maintenance = field_true(region, "maintenance");
     }
     if (!evacuation->is_listed && evacuation->evacuees != NULL) {
         qsort(evacuation->evacuees, evacuation->count, sizeof *evacuation->evacuees, compare);

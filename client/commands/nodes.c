@@ -47,25 +47,21 @@ struct seen {
     uint64_t behind;
 };
 
+static const json_t *row_of(const json_t *document, const char *name) {
+    return rows_find(json_object_get(document, "nodes"), "name", name);
+}
+
 static struct seen find(const json_t *document, const char *name) {
-    struct seen seen = {.is_member = false};
-    const json_t *nodes = json_object_get(document, "nodes");
-    for (size_t i = 0; i < json_array_size(nodes); i++) {
-        const json_t *node = json_array_get(nodes, i);
-        const char *role = field_text(node, "role");
-        if (!text_equal(field_text(node, "name"), name)) {
-            continue;
-        }
-        seen.is_linked = json_is_true(json_object_get(node, "link"));
-        seen.is_member = !text_equal(role, "not added");
-        seen.leads = text_equal(role, "leader");
-        seen.joins = text_equal(role, "joining") || text_equal(role, "silent");
-        seen.has_vote = seen.leads || text_equal(role, "follower");
-        uint64_t last = field_u64(node, "last_index");
-        uint64_t match = field_u64(node, "match_index");
-        seen.behind = last > match ? last - match : 0;
-    }
-    return seen;
+    const json_t *node = row_of(document, name);
+    uint64_t last = field_u64(node, "last_index");
+    uint64_t match = field_u64(node, "match_index");
+    return (struct seen){
+        .is_linked = field_true(node, "link"),
+        .is_member = node != NULL && !field_is(node, "role", "not added"),
+        .has_vote = field_is(node, "role", "leader") || field_is(node, "role", "follower"),
+        .leads = field_is(node, "role", "leader"),
+        .joins = field_is(node, "role", "joining") || field_is(node, "role", "silent"),
+        .behind = last > match ? last - match : 0};
 }
 
 /* Returns the leader's document `nodes`, which the caller must release, or NULL. */
@@ -92,31 +88,23 @@ struct loss {
     uint32_t regions_left, nodes_left;
 };
 
-static bool belongs(const json_t *node) {
-    const char *role = field_text(node, "role");
-    return !text_equal(role, "joining") && !text_equal(role, "not added");
-}
-
 static struct loss weigh(const json_t *nodes, const char *name) {
     struct loss loss = {.region = ""};
-    size_t count = json_array_size(nodes);
-    for (size_t i = 0; i < count; i++) {
-        const json_t *node = json_array_get(nodes, i);
-        if (text_equal(field_text(node, "name"), name) && belongs(node)) {
-            (void)TEXT_COPY(loss.region, field_text(node, "region"));
-        }
+    const json_t *own = rows_find(nodes, "name", name);
+    if (node_is_voter(own)) {
+        (void)TEXT_COPY(loss.region, field_text(own, "region"));
     }
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < json_array_size(nodes); i++) {
         const json_t *node = json_array_get(nodes, i);
-        bool first = belongs(node) && !text_equal(field_text(node, "name"), name);
+        bool first = node_is_voter(node) && !field_is(node, "name", name);
         loss.nodes_left += first;
-        if (first && text_equal(field_text(node, "region"), loss.region)) {
+        if (first && field_is(node, "region", loss.region)) {
             loss.region[0] = '\0';
         }
         for (size_t j = 0; j < i && first; j++) {
             const json_t *other = json_array_get(nodes, j);
-            first = !belongs(other) || text_equal(field_text(other, "name"), name) ||
-                    !text_equal(field_text(other, "region"), field_text(node, "region"));
+            first = !node_is_voter(other) || field_is(other, "name", name) ||
+                    !field_is(other, "region", field_text(node, "region"));
         }
         loss.regions_left += first;
     }
@@ -129,7 +117,7 @@ static int complain_of_node(const json_t *document, const char *name) {
     uint32_t count = 0;
     const json_t *nodes = json_object_get(document, "nodes");
     for (size_t i = 0; i < json_array_size(nodes) && count < NODES_TOLD; i++) {
-        if (belongs(json_array_get(nodes, i))) {
+        if (node_is_voter(json_array_get(nodes, i))) {
             names[count++] = field_text(json_array_get(nodes, i), "name");
         }
     }
@@ -209,28 +197,21 @@ static int add_and_wait(const struct options *options, const char *name) {
     return status;
 }
 
-/* Writes why the node `name` can't take the place of `old` yet, or "". */
-static void find_fault(const json_t *document, const char *name, const char *old,
-                       char ret[REASON_SIZE]) {
-    size_t i, j;
-    const json_t *node, *other;
+/* Writes why the node with this row can't take the place of `old` yet, or "". */
+static void find_fault(const json_t *node, const char *old, char ret[REASON_SIZE]) {
+    const json_t *unlinked = json_object_get(node, "unlinked"); /* older leaders lack it */
+    const json_t *control = json_object_get(node, "control");
     ret[0] = '\0';
-    json_array_foreach(json_object_get(document, "nodes"), i, node) {
-        const json_t *unlinked = json_object_get(node, "unlinked"); /* older leaders lack it */
-        const json_t *control = json_object_get(node, "control");
-        if (!text_equal(field_text(node, "name"), name)) {
-            continue;
-        }
-        if (json_is_null(unlinked)) {
-            (void)text_copy(ret, REASON_SIZE, "hasn't reported yet");
-        } else if (field_u64(control, "reachable") <
-                   control_need((uint32_t)field_u64(control, "total"))) {
-            (void)text_copy(ret, REASON_SIZE, "reaches too few of its control hosts to vote");
-        }
-        json_array_foreach(unlinked, j, other) {
-            if (json_is_string(other) && !text_equal(json_string_value(other), old)) {
-                (void)snprintf(ret, REASON_SIZE, "has no link to %.63s", json_string_value(other));
-            }
+    if (json_is_null(unlinked)) {
+        (void)text_copy(ret, REASON_SIZE, "hasn't reported yet");
+    } else if (field_u64(control, "reachable") <
+               control_need((uint32_t)field_u64(control, "total"))) {
+        (void)text_copy(ret, REASON_SIZE, "reaches too few of its control hosts to vote");
+    }
+    for (size_t i = 0; i < json_array_size(unlinked); i++) {
+        const char *other = json_string_value(json_array_get(unlinked, i));
+        if (other != NULL && !text_equal(other, old)) {
+            (void)snprintf(ret, REASON_SIZE, "has no link to %.63s", other);
         }
     }
 }
@@ -243,7 +224,7 @@ static int await_soundness(const struct options *options, const char *name, cons
         int status;
         json_t *document = fetch_nodes(options, &status);
         bool old_runs = find(document, old).has_vote;
-        find_fault(document, name, old, fault);
+        find_fault(row_of(document, name), old, fault);
         json_decref(document);
         if (status != EXIT_DONE || fault[0] == '\0' || !old_runs) {
             return status;

@@ -18,9 +18,9 @@ static int confirm_moves(const struct options *options, const Noctua__OverrideRe
     session_end(&session);
     json_array_foreach(json_object_get(status, "held_moves"), i, row) {
         const json_t *hold = json_object_get(row, "hold");
-        if (text_equal(field_text(hold, "kind"), kinds[wanted->kind]) &&
-            text_equal(field_text(hold, "service"), wanted->service) &&
-            text_equal(field_text(hold, "region"), wanted->region)) {
+        if (field_is(hold, "kind", kinds[wanted->kind]) &&
+            field_is(hold, "service", wanted->service) &&
+            field_is(hold, "region", wanted->region)) {
             (void)printf("Without the %s, %s %s.\n", kinds[wanted->kind],
                          field_text(row, "service"), field_text(row, "text"));
             moves = true;

@@ -61,7 +61,7 @@ static void tell_of_older_leader(struct answer *answer, char words[REWORDED_SIZE
         const json_t *finding = json_array_get(findings, i);
         const char *leader = answer->reply->leader_name;
         if (text_equal(answer->reply->error_code, "SPEC") &&
-            text_equal(field_text(finding, "severity"), "error")) {
+            field_is(finding, "severity", "error")) {
             (void)snprintf(
                 words, REWORDED_SIZE,
                 "the leader %s can't read this spec, which is good for noctuactl %s: "

@@ -24,14 +24,6 @@ obstacle(enum stop_cause cause, const char *subject, const char *format, ...) {
 
 static const struct stop_obstacle none = {.cause = STOP_SAFE};
 
-static bool has(const json_t *object, const char *key, const char *value) {
-    return text_equal(field_text(object, key), value);
-}
-
-static bool votes(const json_t *row) {
-    return !has(row, "role", "joining") && !has(row, "role", "not added");
-}
-
 /* Checks for the reasons not to stop `node` that waiting can't remove: the node is unknown or
  * couldn't start again, or the group has too few voters. `rows` is the leader's list of nodes, and
  * `own` is the entry of `node` in that list, or NULL. */
@@ -39,7 +31,7 @@ static struct stop_obstacle check_group(const json_t *rows, const json_t *own, c
     const char *names[NODE_MAX];
     uint32_t voters = 0;
     for (size_t i = 0; i < json_array_size(rows) && voters < NODE_MAX; i++) {
-        if (votes(json_array_get(rows, i))) {
+        if (node_is_voter(json_array_get(rows, i))) {
             names[voters++] = field_text(json_array_get(rows, i), "name");
         }
     }
@@ -48,7 +40,7 @@ static struct stop_obstacle check_group(const json_t *rows, const json_t *own, c
         return obstacle(STOP_NO_SUCH_NODE, node, "%s",
                         guess_sentence("node", node, names, voters, words));
     }
-    if (votes(own) && voters < VOTERS_LEAST) {
+    if (node_is_voter(own) && voters < VOTERS_LEAST) {
         return obstacle(STOP_TOO_FEW_NODES, node,
                         "the group has no quorum without %s, because it has fewer than three "
                         "voting nodes",
@@ -73,10 +65,10 @@ static struct stop_obstacle check_voter(const json_t *row, uint64_t applied_inde
         return obstacle(STOP_DISK_FULL, name,
                         "the disk of %s is full: make room in its data directory", name);
     }
-    if (has(row, "role", "leader")) {
+    if (field_is(row, "role", "leader")) {
         return none;
     }
-    if (!has(row, "role", "follower") || !field_true(row, "link") ||
+    if (!field_is(row, "role", "follower") || !field_true(row, "link") ||
         field_is_null(row, "behind_ms") || field_u64(row, "behind_ms") > 0) {
         return obstacle(STOP_NODE_AWAY, name, "the leader doesn't hear from %s", name);
     }
@@ -88,12 +80,12 @@ static struct stop_obstacle check_voter(const json_t *row, uint64_t applied_inde
 
 static struct stop_obstacle check_service(const json_t *row) {
     const char *name = field_text(row, "name");
-    if (has(row, "state", "moving")) {
+    if (field_is(row, "state", "moving")) {
         return obstacle(STOP_MOVE_OPEN, name, "%s has an open move", name);
     }
-    bool is_doubted = has(row, "state", "looks-down") || has(row, "state", "suspect") ||
-                      has(row, "state", "confirming");
-    if (is_doubted && !has(row, "mode", "observe")) {
+    bool is_doubted = field_is(row, "state", "looks-down") || field_is(row, "state", "suspect") ||
+                      field_is(row, "state", "confirming");
+    if (is_doubted && !field_is(row, "mode", "observe")) {
         return obstacle(STOP_FAILOVER_PENDING, name,
                         "the active region of %s may be down, and a failover needs the nodes' "
                         "votes",
@@ -106,7 +98,7 @@ static struct stop_obstacle check_service(const json_t *row) {
  * in a container, stopping the node would kill that program. */
 static struct stop_obstacle check_run(const json_t *run, const char *node) {
     const json_t *step = json_array_get(json_object_get(run, "steps"), field_u64(run, "step") - 1);
-    if (has(run, "phase", "running") && has(step, "node", node)) {
+    if (field_is(run, "phase", "running") && field_is(step, "node", node)) {
         return obstacle(STOP_PROGRAM_RUNS, field_text(run, "service"),
                         "run %" PRIu64 " (%s) has a program running on %s",
                         field_u64(run, "number"), field_text(run, "runbook"), node);
@@ -119,14 +111,11 @@ struct stop_obstacle stop_find_obstacle(const struct stop_documents *documents, 
     const json_t *nodes = json_object_get(documents->nodes, "nodes");
     const json_t *services = json_object_get(documents->status, "services");
     const json_t *runs = json_object_get(documents->runs, "runs");
-    const json_t *own = NULL;
-    for (size_t i = 0; i < json_array_size(nodes); i++) {
-        own = has(json_array_get(nodes, i), "name", node) ? json_array_get(nodes, i) : own;
-    }
+    const json_t *own = rows_find(nodes, "name", node);
     struct stop_obstacle found = check_group(nodes, own, node);
     for (size_t i = 0; i < json_array_size(nodes) && found.cause == STOP_SAFE; i++) {
         const json_t *row = json_array_get(nodes, i);
-        found = row != own && votes(row) ? check_voter(row, applied_index) : none;
+        found = row != own && node_is_voter(row) ? check_voter(row, applied_index) : none;
     }
     for (size_t i = 0; i < json_array_size(services) && found.cause == STOP_SAFE; i++) {
         found = check_service(json_array_get(services, i));
@@ -134,7 +123,7 @@ struct stop_obstacle stop_find_obstacle(const struct stop_documents *documents, 
     for (size_t i = 0; i < json_array_size(runs) && found.cause == STOP_SAFE; i++) {
         found = check_run(json_array_get(runs, i), node);
     }
-    if (found.cause == STOP_SAFE && has(own, "role", "leader")) {
+    if (found.cause == STOP_SAFE && field_is(own, "role", "leader")) {
         found = obstacle(STOP_LEADS, node, "%s leads, and hands the leadership over", node);
     }
     return found;

@@ -41,7 +41,7 @@ static void take_concern(json_t *merged, const json_t *row) {
     }
     if (field_text(row, "command_for_all")[0] != '\0') {
         (void)json_object_set(merged, "command", json_object_get(row, "command_for_all"));
-        if (text_equal(field_text(row, "alarm"), alarm_word(ALARM_SUSPECT))) {
+        if (field_is(row, "alarm", alarm_word(ALARM_SUSPECT))) {
             (void)json_object_set_new(merged, "text", json_sprintf("%s. To stop every move", text));
         }
     } else if (strstr(field_text(row, "command"), service) != NULL) {
@@ -120,7 +120,7 @@ static void offer_approvals(const json_t *document, FILE *out) {
     const json_t *region;
     json_array_foreach(json_object_get(document, "approvals"), i, region) {
         size_t count = json_array_size(json_object_get(region, "services"));
-        if (count > 1 && !text_equal(field_text(region, "command"), offered)) {
+        if (count > 1 && !field_is(region, "command", offered)) {
             (void)fprintf(out, "To approve the %zu moves from %s: %s\n", count,
                           field_text(region, "region"), field_text(region, "command"));
         }

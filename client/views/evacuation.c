@@ -65,14 +65,6 @@ void view_evacuation_plan(const json_t *document, FILE *out) {
     print_explained(services, out);
 }
 
-static size_t count_state(const json_t *services, const char *state) {
-    size_t count = 0;
-    for (size_t i = 0; i < json_array_size(services); i++) {
-        count += text_equal(field_text(json_array_get(services, i), "state"), state);
-    }
-    return count;
-}
-
 /* The rows of one state that a small screen shows: from `begin` on, before `end`. */
 struct shown {
     const char *state;
@@ -85,7 +77,7 @@ struct shown {
 static void choose_rows(const json_t *services, size_t room, struct shown states[], size_t count) {
     size_t total = json_array_size(services);
     for (size_t i = 0; i < count; i++) {
-        size_t there = count_state(services, states[i].state);
+        size_t there = rows_count(services, "state", states[i].state);
         size_t excess = total > room ? total - room : 0;
         size_t out = excess < there ? excess : there;
         states[i].begin = i == 0 ? out : 0;
@@ -110,7 +102,7 @@ static void print_counts(const json_t *document, FILE *out) {
     (void)fprintf(out, "%s  services %zu", field_text(document, "region"),
                   json_array_size(services));
     for (size_t i = 0; i < ARRAY_LENGTH(states); i++) {
-        size_t count = count_state(services, states[i]);
+        size_t count = rows_count(services, "state", states[i]);
         if (count > 0) {
             (void)fprintf(out, "  %s %zu", states[i], count);
         }

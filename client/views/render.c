@@ -397,6 +397,31 @@ bool field_is_null(const json_t *object, const char *key) {
     return value == NULL || json_is_null(value);
 }
 
+bool field_is(const json_t *object, const char *key, const char *value) {
+    return text_equal(field_text(object, key), value);
+}
+
+json_t *rows_find(const json_t *rows, const char *key, const char *value) {
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        if (field_is(json_array_get(rows, i), key, value)) {
+            return json_array_get(rows, i);
+        }
+    }
+    return NULL;
+}
+
+size_t rows_count(const json_t *rows, const char *key, const char *value) {
+    size_t count = 0;
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        count += field_is(json_array_get(rows, i), key, value);
+    }
+    return count;
+}
+
+bool node_is_voter(const json_t *node) {
+    return !field_is(node, "role", "joining") && !field_is(node, "role", "not added");
+}
+
 char *cell_u64(uint64_t value, char cell[CELL_SIZE]) {
     (void)snprintf(cell, CELL_SIZE, "%" PRIu64, value);
     return cell;

@@ -68,6 +68,16 @@ char *join_lines(const json_t *array, const char *separator, char *to, size_t si
 uint64_t field_u64(const json_t *object, const char *key);
 bool field_true(const json_t *object, const char *key);
 bool field_is_null(const json_t *object, const char *key);
+/* Whether field_text of the member is `value`. */
+bool field_is(const json_t *object, const char *key, const char *value);
+
+/* These search an array of objects for those whose member `key` has the text `value`. rows_find
+ * returns the first one, or NULL. */
+json_t *rows_find(const json_t *rows, const char *key, const char *value);
+size_t rows_count(const json_t *rows, const char *key, const char *value);
+
+/* Whether a row of the document `nodes` is a voting member of the group, even a silent one. */
+bool node_is_voter(const json_t *node);
 
 #define CELL_SIZE 96
 /* "0.4s", "39s", "2m10s"; "-" for null. Returns cell. */

@@ -303,14 +303,14 @@ static void heading(const struct page *page, const char *title) {
 }
 
 static const char *actor_of(const json_t *move) {
-    return text_equal(field_text(move, "by"), "auto") ? "Noctua" : field_text(move, "by");
+    return field_is(move, "by", "auto") ? "Noctua" : field_text(move, "by");
 }
 
 static void say_failure(const struct page *page, const json_t *outage) {
     const char *code = field_text(outage, "check_code");
     const char *meaning = find_meaning(check_results, code);
     say(page, "From %s, %s %s in %s.", TIME(outage, "began_at"), field_text(outage, "service"),
-        text_equal(field_text(outage, "cause"), "errors") ? "failed too many requests" : "was down",
+        field_is(outage, "cause", "errors") ? "failed too many requests" : "was down",
         field_text(outage, "region"));
     if (field_true(outage, "began_unseen")) {
         say(page, "No running node saw the outage begin, so it may have begun earlier.");
@@ -348,7 +348,7 @@ static void say_length(const struct page *page, const json_t *outage) {
     if (has_known_end(outage)) {
         say(page, "Users were served again at %s, after %s%s.", TIME(outage, "ended_at"),
             DURATION_TEXT(outage, "lasted_ms"), is_unverified(outage) ? " (not verified)" : "");
-    } else if (text_equal(field_text(outage, "ending"), "lasts")) {
+    } else if (field_is(outage, "ending", "lasts")) {
         say(page, "The outage is not over. It has lasted %s.", DURATION_TEXT(outage, "lasted_ms"));
     } else {
         say(page, "The service was released after %s. The end of the outage is not known.",
@@ -368,7 +368,7 @@ static void say_length(const struct page *page, const json_t *outage) {
 static void say_loss(const struct page *page, const json_t *move) {
     if (field_is_null(move, "case")) {
         say(page, "The move promoted no database.");
-    } else if (text_equal(field_text(move, "case"), "forced")) {
+    } else if (field_is(move, "case", "forced")) {
         say(page,
             "The surviving database servers were forced to go on alone. Lost writes, as estimated "
             "at the decision: %s.",
@@ -488,10 +488,10 @@ static void say_end(const struct page *page, const json_t *document) {
             field_u64(mend, "epoch") != field_u64(json_object_get(document, "move"), "epoch");
         bool tells_reason = is_other && reason[0] != '\0';
         say(page, "The %s that %s began at %s (epoch %s) %s %s.%s%s",
-            text_equal(field_text(mend, "kind"), "adopt") ? "adoption" : field_text(mend, "kind"),
-            actor_of(mend), TIME(mend, "at"), EPOCH(mend),
-            text_equal(field_text(mend, "kind"), "adopt") ? "told Noctua that users are sent to"
-                                                          : "sent users to",
+            field_is(mend, "kind", "adopt") ? "adoption" : field_text(mend, "kind"), actor_of(mend),
+            TIME(mend, "at"), EPOCH(mend),
+            field_is(mend, "kind", "adopt") ? "told Noctua that users are sent to"
+                                            : "sent users to",
             region, tells_reason ? " Reason: " : "", tells_reason ? reason : "");
     } else if (!field_is_null(outage, "mended_epoch")) {
         say(page, "The operation with epoch %s sent users to %s.",

@@ -42,7 +42,7 @@ static void rollback_words(const json_t *member, char *text, size_t size) {
         (void)snprintf(text, size, "stopped answering while rolling back");
     } else if (json_is_integer(rolled_back) &&
                field_u64(member, "rollback_age_ms") <= ROLLBACK_TOLD_MS &&
-               !text_equal(field_text(member, "state"), "ROLLBACK")) {
+               !field_is(member, "state", "ROLLBACK")) {
         (void)snprintf(text, size, "rolled back %s ago: see rollback/ below its data directory",
                        cell_duration(rolled_back, age));
     }

@@ -12,7 +12,7 @@ static bool is_urgent(const json_t *concern) {
         return true; /* a service's concerns are plain texts there, and all count as urgent */
     }
     return json_object_get(concern, "level") != NULL
-               ? text_equal(field_text(concern, "level"), "now")
+               ? field_is(concern, "level", "now")
                : isupper((unsigned char)field_text(concern, "word")[0]) != 0;
 }
 
@@ -118,23 +118,11 @@ static const struct column service_columns[] = {
 static const char *automation_words(const json_t *document) {
     const char *word = field_text(document, "automation");
     const json_t *services = json_object_get(document, "services");
-    size_t observed = 0;
-    for (size_t i = 0; i < json_array_size(services); i++) {
-        observed += text_equal(field_text(json_array_get(services, i), "mode"), "observe");
-    }
+    size_t observed = rows_count(services, "mode", "observe");
     if (observed == 0 || !text_equal(word, "on")) {
         return word;
     }
     return observed == json_array_size(services) ? "only observes" : "on, except in mode observe";
-}
-
-static bool has_concern(const json_t *document, const char *word) {
-    const json_t *concerns = json_object_get(document, "concerns");
-    bool has = false;
-    for (size_t i = 0; i < json_array_size(concerns); i++) {
-        has = has || text_equal(field_text(json_array_get(concerns, i), "word"), word);
-    }
-    return has;
 }
 
 void view_status(const json_t *document, FILE *out) {
@@ -152,7 +140,7 @@ void view_status(const json_t *document, FILE *out) {
     print_concerns(json_object_get(document, "concerns"), out);
     table_show(table_of(service_columns, document, "services"), out);
     if (field_u64(nodes, "seen") < field_u64(nodes, "total") &&
-        !has_concern(document, "too few observers")) {
+        rows_count(json_object_get(document, "concerns"), "word", "too few observers") == 0) {
         view_line(document, "outlook", out);
     }
     if (json_array_size(json_object_get(document, "services")) == 0) {

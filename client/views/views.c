@@ -77,7 +77,7 @@ static const struct column step_columns[] = {
 static void print_regions(const json_t *document, FILE *out) {
     const char *from = field_text(document, "from");
     const char *to = field_text(document, "to");
-    if (text_equal(field_text(document, "kind"), "standby")) {
+    if (field_is(document, "kind", "standby")) {
         (void)fprintf(out, "lower the copies in %s (%s stays active)", to, from);
     } else {
         (void)fprintf(out, "%s%s%s", from, from[0] == '\0' ? "" : " -> ", to);
@@ -213,7 +213,7 @@ static void print_explanation(const json_t *document, bool with_gates, FILE *out
     view_list(json_object_get(document, "choices"), "Choices:\n  ", out);
     /* An earlier operation that went well says nothing about a new outage. */
     const json_t *execution = json_object_get(document, "execution");
-    if (field_is_null(document, "outage") || !text_equal(field_text(execution, "result"), "done")) {
+    if (field_is_null(document, "outage") || !field_is(execution, "result", "done")) {
         view_execution(execution, false, out);
     }
 }
@@ -272,8 +272,7 @@ void view_plan(const json_t *document, FILE *out) {
     if (!json_is_object(served) && !field_is_null(document, "expected_ms")) {
         (void)fprintf(out, "  expected ~%s", DURATION_TEXT(document, "expected_ms"));
     }
-    if (field_u64(document, "rto_ms") != 0 &&
-        !text_equal(field_text(document, "kind"), "standby")) {
+    if (field_u64(document, "rto_ms") != 0 && !field_is(document, "kind", "standby")) {
         (void)fprintf(out, "  RTO %s", DURATION_TEXT(document, "rto_ms"));
     }
     (void)fputc('\n', out);
@@ -288,7 +287,7 @@ void view_plan(const json_t *document, FILE *out) {
             text_from_duration_ms(field_u64(document, "decision_ms"), rto));
     }
     table_show(table_of(plan_columns, document, "steps"), out);
-    if (text_equal(field_text(document, "kind"), "adopt")) {
+    if (field_is(document, "kind", "adopt")) {
         (void)fputs("The service's DNS records don't change.\n", out);
     }
     const char *loss = field_text(json_object_get(document, "loss"), "text");
