@@ -19,9 +19,9 @@ char *request_text(const char *text) {
     return (char *)(text == NULL ? "" : text);
 }
 
-/* Returns a Request that holds `body`. Each type of body has its own field in the Request's oneof,
- * and the case of a oneof is the number of the field that is set. */
-static Noctua__Request request_with(ProtobufCMessage *body) {
+/* Each type of body has its own field in the Request's oneof, and the case of a oneof is the number
+ * of the field that is set. */
+Noctua__Request request_with(ProtobufCMessage *body) {
     Noctua__Request request = NOCTUA__REQUEST__INIT;
     for (unsigned i = 0; i < noctua__request__descriptor.n_fields; i++) {
         const ProtobufCFieldDescriptor *field = &noctua__request__descriptor.fields[i];
@@ -99,6 +99,19 @@ int answer_finish(struct answer *answer) {
     return answer->status;
 }
 
+json_t *answer_take_document(struct answer answer, int *ret_status) {
+    json_t *document = json_incref(answer.document);
+    if (document == NULL) {
+        *ret_status = answer.status == EXIT_DONE ? EXIT_INTERNAL : answer.status;
+    }
+    if (document == NULL && answer.reply != NULL) {
+        (void)fflush(stdout);
+        (void)complain_with(answer.status, "%s", answer.message);
+    }
+    (void)answer_finish(&answer);
+    return document;
+}
+
 void answer_show(const struct options *options, const struct answer *answer, view_function view) {
     json_t *document = json_incref(answer->document);
     bool failed = answer->status != EXIT_DONE;
@@ -124,15 +137,9 @@ struct answer ask_once(const struct options *options, ProtobufCMessage *body, en
     return answer;
 }
 
-int ask_command(const struct options *options, ProtobufCMessage *body, view_function view) {
-    struct answer answer = ask_once(options, body, ASK_COMMAND);
-    answer_show(options, &answer, view);
-    return answer_finish(&answer);
-}
-
-int ask_unlogged_command(const struct options *options, ProtobufCMessage *body,
-                         view_function view) {
-    struct answer answer = ask_once(options, body, ASK_NEXT_COMMAND);
+int ask_command(const struct options *options, ProtobufCMessage *body, enum asking how,
+                view_function view) {
+    struct answer answer = ask_once(options, body, how);
     answer_show(options, &answer, view);
     return answer_finish(&answer);
 }
@@ -168,6 +175,13 @@ json_t *ask_document(struct session *session, const char *what, const char *serv
     }
     json_t *document = json_incref(answer.document);
     *ret_status = answer_finish(&answer);
+    return document;
+}
+
+json_t *ask_document_once(const struct options *options, const char *what, int *ret_status) {
+    struct session session = {.options = options};
+    json_t *document = ask_document(&session, what, "", 0, ret_status);
+    session_end(&session);
     return document;
 }
 

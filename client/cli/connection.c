@@ -40,10 +40,9 @@ struct connection {
     uint8_t client_id[16];
     uint64_t sequence; /* of the command */
     uint64_t known_index;
-    uint64_t newest_index; /* the highest log index in any answer so far */
-    bool knows_index;
-    char id[CONNECTION_ID_SIZE];
-    Noctua__Reply *reply; /* the latest reply */
+    uint64_t newest_index;       /* the highest log index in any answer so far */
+    char id[CONNECTION_ID_SIZE]; /* "" until the greeting or --id has given known_index */
+    Noctua__Reply *reply;        /* the latest reply */
     char *greeting;
 };
 
@@ -286,26 +285,21 @@ static enum error_code ask_nodes(struct connection *c, Noctua__Request *request,
 
 static enum error_code say_hello(struct connection *c, struct error *error) {
     Noctua__HelloRequest hello = NOCTUA__HELLO_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
+    Noctua__Request request = request_with(&hello.base);
     hello.software = (char *)NOCTUA_VERSION;
     request.version = 1;
-    request.body_case = NOCTUA__REQUEST__BODY_HELLO;
-    request.hello = &hello;
-    enum error_code code = ask_nodes(c, &request, QUESTION_ALONE_MS, true, error);
-    if (code == ERROR_OK && c->reply->exit_code != 0) {
-        code = error_set(error, ERROR_DENIED, "%.250s", c->reply->message);
+    if (ask_nodes(c, &request, QUESTION_ALONE_MS, true, error) != ERROR_OK) {
+        return error->code;
     }
-    if (code == ERROR_OK && c->greeting == NULL && !c->reply->stale) {
-        c->greeting = strdup(c->reply->document);
+    if (c->reply->exit_code != 0) {
+        return error_set(error, ERROR_DENIED, "%.250s", c->reply->message);
     }
-    if (code == ERROR_OK && !c->knows_index) {
-        char hex[33];
-        c->knows_index = true;
-        c->known_index = c->reply->index;
-        text_to_hex(c->client_id, sizeof c->client_id, hex);
-        (void)snprintf(c->id, sizeof c->id, "%llu-%s", (unsigned long long)c->known_index, hex);
-    }
-    return code;
+    char hex[33];
+    c->greeting = c->reply->stale ? NULL : strdup(c->reply->document);
+    c->known_index = c->reply->index;
+    text_to_hex(c->client_id, sizeof c->client_id, hex);
+    (void)snprintf(c->id, sizeof c->id, "%llu-%s", (unsigned long long)c->known_index, hex);
+    return ERROR_OK;
 }
 
 static void fill_envelope(struct connection *c, Noctua__Request *request, bool command) {
@@ -347,11 +341,8 @@ static uint64_t alone_ms(const Noctua__Request *request, bool command) {
 
 enum error_code connection_call(struct connection *c, Noctua__Request *request, bool command,
                                 bool allow_stale, Noctua__Reply **ret_reply, struct error *error) {
-    if (!c->knows_index) {
-        enum error_code code = say_hello(c, error);
-        if (code != ERROR_OK) {
-            return code;
-        }
+    if (c->id[0] == '\0' && say_hello(c, error) != ERROR_OK) {
+        return error->code;
     }
     fill_envelope(c, request, command);
     uint64_t end_ms = now_ms() + AGAIN_WITHIN_MS;
@@ -428,21 +419,14 @@ const char *connection_id(const struct connection *c) {
 
 /* "<known index>-<hex>", as an interrupted command printed it. */
 static enum error_code parse_id(struct connection *c, const char *id, struct error *error) {
-    char number[24];
-    const char *dash = strchr(id, '-');
-    size_t length = dash == NULL ? 0 : (size_t)(dash - id);
-    bool good = length > 0 && length < sizeof number;
-    if (good) {
-        memcpy(number, id, length);
-        number[length] = '\0';
-        good = text_to_u64(number, 0, UINT64_MAX, &c->known_index) &&
-               text_from_hex(dash + 1, c->client_id, sizeof c->client_id);
-    }
-    if (!good || strlen(id) >= sizeof c->id) {
+    char text[CONNECTION_ID_SIZE];
+    char *hex = TEXT_COPY(text, id) ? text : NULL;
+    const char *number = strsep(&hex, "-");
+    if (hex == NULL || !text_to_u64(number, 0, UINT64_MAX, &c->known_index) ||
+        !text_from_hex(hex, c->client_id, sizeof c->client_id)) {
         return error_set(error, ERROR_INVALID,
                          "--id needs the ID that an interrupted command printed");
     }
-    c->knows_index = true;
     (void)TEXT_COPY(c->id, id);
     return ERROR_OK;
 }

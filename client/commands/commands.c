@@ -157,7 +157,7 @@ static int run_choice(const struct options *options) {
     wanted.to = request_text(options->to);
     wanted.step = request_text(options->step);
     wanted.reason = request_text(options->reason);
-    return ask_command(options, &wanted.base, NULL);
+    return ask_command(options, &wanted.base, ASK_COMMAND, NULL);
 }
 
 static int run_approve(const struct options *options) {
@@ -187,15 +187,13 @@ static void view_prepared(const json_t *document, FILE *out) {
 
 /* A leader of an older version would ignore the options that it doesn't know. */
 static int check_feature(const struct options *options, enum feature feature) {
-    struct session session = {.options = options};
     int status = EXIT_INTERNAL;
-    json_t *version = ask_document(&session, "version", "", 0, &status);
+    json_t *version = ask_document_once(options, "version", &status);
     if (status == EXIT_DONE && !level_has((uint32_t)field_u64(version, "feature_level"), feature)) {
         status =
             complain_with(EXIT_REFUSED, "a node is too old for this: finish the upgrade first");
     }
     json_decref(version);
-    session_end(&session);
     return status;
 }
 
@@ -215,7 +213,7 @@ static int run_dns_prepare(const struct options *options) {
     wanted.reason = request_text(options->reason);
     wanted.threshold = options->threshold;
     wanted.timer = options->timer;
-    return ask_command(&patient, &wanted.base, view_prepared);
+    return ask_command(&patient, &wanted.base, ASK_COMMAND, view_prepared);
 }
 
 static int run_capacity(const struct options *options) {
@@ -247,7 +245,7 @@ static int run_release(const struct options *options) {
 static int run_resume_automation(const struct options *options) {
     Noctua__ResumeAutomationRequest wanted = NOCTUA__RESUME_AUTOMATION_REQUEST__INIT;
     wanted.reason = request_text(options->reason);
-    return ask_command(options, &wanted.base, NULL);
+    return ask_command(options, &wanted.base, ASK_COMMAND, NULL);
 }
 
 static const struct column answer_columns[] = {
@@ -273,7 +271,7 @@ static int run_notify(const struct options *options) {
         patient.timeout_ms = ANSWERS_WITHIN_MS;
     }
     wanted.service = request_text(options->arguments[0]);
-    return ask_unlogged_command(&patient, &wanted.base, view_answers);
+    return ask_command(&patient, &wanted.base, ASK_NEXT_COMMAND, view_answers);
 }
 
 /* A command's list of its own options (options.def). */

@@ -196,21 +196,27 @@ struct answer {
 };
 /* Frees the answer, and returns its status. */
 int answer_finish(struct answer *answer);
+/* Frees the answer, and returns its document, which the caller must release. A document from a node
+ * without a quorum counts too. If there is none, this prints why, stores the exit code in
+ * *ret_status, and returns NULL. */
+json_t *answer_take_document(struct answer answer, int *ret_status);
 /* Prints the answer's document and its sentence. */
 void answer_show(const struct options *options, const struct answer *answer, view_function view);
 
 /* Returns `text` as a member of a protobuf message needs it: not const, and "" instead of NULL. */
 char *request_text(const char *text);
+/* Returns a Request that holds `body`, the member `base` of one of the messages in its oneof. */
+Noctua__Request request_with(ProtobufCMessage *body);
 /* Sends a request, and waits for its answer. `body` is the member `base` of one of the messages
  * that a Request can hold. The caller finishes the answer. */
 struct answer session_ask(struct session *session, ProtobufCMessage *body, enum asking how);
 /* Like session_ask, in a session of its own. */
 struct answer ask_once(const struct options *options, ProtobufCMessage *body, enum asking how);
-/* Sends a command in a session of its own, and prints its answer. */
-int ask_command(const struct options *options, ProtobufCMessage *body, view_function view);
-/* The same for a command that writes no log entry with the client's ID. The leader can't recognise
- * a repeat of such a command, so a lost answer doesn't advise --id. */
-int ask_unlogged_command(const struct options *options, ProtobufCMessage *body, view_function view);
+/* Sends a command in a session of its own, and prints its answer. A command that writes no log
+ * entry with the client's ID needs ASK_NEXT_COMMAND, because the leader can't recognise a repeat.
+ */
+int ask_command(const struct options *options, ProtobufCMessage *body, enum asking how,
+                view_function view);
 /* Sends the query `what`, with the values of --epoch, --limit, --since and --to. `service` may be
  * NULL. The caller finishes the answer. */
 struct answer ask_question(const struct options *options, const char *what, const char *service,
@@ -222,6 +228,8 @@ int ask_query(const struct options *options, const char *what, const char *servi
  * printed, and its exit code is stored in *ret_status. Returns NULL if no document came. */
 json_t *ask_document(struct session *session, const char *what, const char *service, uint64_t epoch,
                      int *ret_status);
+/* Like ask_document, in a session of its own, and for the whole group. */
+json_t *ask_document_once(const struct options *options, const char *what, int *ret_status);
 /* Returns EXIT_DONE if the document `status` has this region. Otherwise this prints what was
  * probably meant, and returns EXIT_USAGE. */
 int check_region(const json_t *status, const char *region);

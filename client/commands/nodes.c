@@ -64,17 +64,9 @@ static struct seen find(const json_t *document, const char *name) {
         .behind = last > match ? last - match : 0};
 }
 
-/* Returns the leader's document `nodes`, which the caller must release, or NULL. */
-static json_t *fetch_nodes(const struct options *options, int *ret_status) {
-    struct session session = {.options = options};
-    json_t *document = ask_document(&session, "nodes", "", 0, ret_status);
-    session_end(&session);
-    return document;
-}
-
 static int read_node(const struct options *options, const char *name, struct seen *ret) {
     int status;
-    json_t *document = fetch_nodes(options, &status);
+    json_t *document = ask_document_once(options, "nodes", &status);
     *ret = find(document, name);
     json_decref(document);
     return status;
@@ -129,7 +121,7 @@ static int complain_of_node(const json_t *document, const char *name) {
  * anyway. */
 static int remove_node(const struct options *options, const char *name, bool asks) {
     int status;
-    json_t *document = fetch_nodes(options, &status);
+    json_t *document = ask_document_once(options, "nodes", &status);
     struct loss loss = weigh(json_object_get(document, "nodes"), name);
     struct seen node = find(document, name);
     json_decref(document);
@@ -222,7 +214,7 @@ static int await_soundness(const struct options *options, const char *name, cons
     for (;; (void)sleep(LOOK_EVERY_S)) {
         char fault[REASON_SIZE];
         int status;
-        json_t *document = fetch_nodes(options, &status);
+        json_t *document = ask_document_once(options, "nodes", &status);
         bool old_runs = find(document, old).has_vote;
         find_fault(row_of(document, name), old, fault);
         json_decref(document);
@@ -242,7 +234,7 @@ static int hand_over(const struct options *options, const char *to) {
     Noctua__TransferLeaderRequest wanted = NOCTUA__TRANSFER_LEADER_REQUEST__INIT;
     wanted.to = (char *)to;
     wanted.reason = request_text(options->reason);
-    return ask_unlogged_command(options, &wanted.base, NULL);
+    return ask_command(options, &wanted.base, ASK_NEXT_COMMAND, NULL);
 }
 
 int run_transfer_leader(const struct options *options) {
@@ -255,7 +247,7 @@ int run_nodes_replace(const struct options *options) {
     const char *old = options->arguments[0];
     const char *new = options->arguments[1];
     int status;
-    json_t *document = fetch_nodes(options, &status);
+    json_t *document = ask_document_once(options, "nodes", &status);
     struct seen node = find(document, old);
     if (status == EXIT_DONE && !node.is_member) {
         status = complain_of_node(document, old);

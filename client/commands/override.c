@@ -9,13 +9,11 @@
 /* If the end of the override would let services move, lists them and asks for confirmation. */
 static int confirm_moves(const struct options *options, const Noctua__OverrideRequest *wanted) {
     static const char *const kinds[] = {"veto", "pause", "maintenance"};
-    struct session session = {.options = options};
     int result = EXIT_INTERNAL;
-    json_t *status = ask_document(&session, "status", "", 0, &result);
+    json_t *status = ask_document_once(options, "status", &result);
     bool moves = false;
     size_t i;
     const json_t *row;
-    session_end(&session);
     json_array_foreach(json_object_get(status, "held_moves"), i, row) {
         const json_t *hold = json_object_get(row, "hold");
         if (field_is(hold, "kind", kinds[wanted->kind]) &&
@@ -48,5 +46,5 @@ int run_override(const struct options *options) {
     bool asks = wanted.end && !options->yes && options->output == OUTPUT_TABLE &&
                 isatty(STDIN_FILENO) != 0 && isatty(STDOUT_FILENO) != 0;
     int status = asks ? confirm_moves(options, &wanted) : EXIT_DONE;
-    return status == EXIT_DONE ? ask_command(options, &wanted.base, NULL) : status;
+    return status == EXIT_DONE ? ask_command(options, &wanted.base, ASK_COMMAND, NULL) : status;
 }

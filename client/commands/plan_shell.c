@@ -18,15 +18,10 @@ struct sources {
 
 static int ask_any_node(const struct options *options, const char *what, const char *service,
                         json_t **ret_document) {
-    struct answer answer = ask_question(options, what, service, ASK_ANY_NODE);
-    *ret_document = json_incref(answer.document);
-    if (answer.document != NULL) {
-        answer.status = EXIT_DONE; /* also without a quorum */
-    } else if (answer.reply != NULL) {
-        answer.status = complain_with(answer.status == EXIT_DONE ? EXIT_INTERNAL : answer.status,
-                                      "%s", answer.message);
-    }
-    return answer_finish(&answer);
+    int status = EXIT_DONE;
+    *ret_document =
+        answer_take_document(ask_question(options, what, service, ASK_ANY_NODE), &status);
+    return status;
 }
 
 static int read_sources(const struct options *options, struct sources *sources) {

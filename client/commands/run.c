@@ -197,23 +197,8 @@ int run_run(const struct options *options) {
 
 /* --- `runs NUMBER --output`: each step's output comes from the node that ran the step --- */
 
-/* Asks any node for a document, which the caller must release. If no document comes, this prints
- * why, stores the exit code in *ret_status, and returns NULL. */
-static json_t *fetch(struct session *session, ProtobufCMessage *body, int *ret_status) {
-    struct answer answer = session_ask(session, body, ASK_ANY_NODE);
-    json_t *document = json_incref(answer.document);
-    if (document == NULL) {
-        *ret_status = answer.status == EXIT_DONE ? EXIT_INTERNAL : answer.status;
-    }
-    if (document == NULL && answer.reply != NULL) {
-        (void)fflush(stdout);
-        (void)complain_with(answer.status, "%s", answer.message);
-    }
-    (void)answer_finish(&answer);
-    return document;
-}
-
-/* Returns {index, text, node, output, is_tail} for one step, or NULL as fetch does. */
+/* Returns {index, text, node, output, is_tail} for one step, or NULL as answer_take_document does.
+ */
 static json_t *fetch_output(struct session *session, uint64_t number, const json_t *step,
                             int *ret_status) {
     static const char *const keys[] = {"index", "text", "node"};
@@ -222,7 +207,8 @@ static json_t *fetch_output(struct session *session, uint64_t number, const json
     output.number = number;
     output.step = (uint32_t)field_u64(step, "index");
     output.retries = (uint32_t)field_u64(step, "retries");
-    json_t *row = fetch(session, &output.base, ret_status);
+    json_t *row =
+        answer_take_document(session_ask(session, &output.base, ASK_ANY_NODE), ret_status);
     for (size_t i = 0; row != NULL && i < ARRAY_LENGTH(keys); i++) {
         (void)json_object_set(row, keys[i], json_object_get(step, keys[i]));
     }
@@ -253,7 +239,7 @@ static int show_output(const struct options *options, uint64_t number, uint32_t 
     Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;
     query.what = (char *)"runs";
     query.epoch = number;
-    json_t *runs = fetch(&session, &query.base, &status);
+    json_t *runs = answer_take_document(session_ask(&session, &query.base, ASK_ANY_NODE), &status);
     const json_t *steps =
         json_object_get(json_array_get(json_object_get(runs, "runs"), 0), "steps");
     json_t *rows = json_array();
@@ -338,5 +324,5 @@ int run_runs_choice(const struct options *options) {
     wanted.dead_node = request_text(options->dead[0]);
     wanted.choice = (Noctua__RunChoice)options->command->kind;
     wanted.reason = request_text(options->reason);
-    return ask_command(options, &wanted.base, NULL);
+    return ask_command(options, &wanted.base, ASK_COMMAND, NULL);
 }

@@ -44,15 +44,17 @@ struct stop_wait {
 /* Sends a request to the leader, and returns true if it succeeded. `ret_document` may be NULL. On
  * failure, the reason is stored in `why`. If the user lacks permission, the reason is also printed
  * and wait->failure is set, which makes `prepare-stop` give up. */
-static bool ask_leader(struct stop_wait *wait, Noctua__Request *request, json_t **ret_document,
+static bool ask_leader(struct stop_wait *wait, ProtobufCMessage *body, json_t **ret_document,
                        char why[GUESS_SIZE]) {
-    bool is_command = request->body_case != NOCTUA__REQUEST__BODY_QUERY;
+    Noctua__Request request = request_with(body);
+    bool is_command = request.body_case != NOCTUA__REQUEST__BODY_QUERY;
     Noctua__Reply *reply = NULL;
     struct error error = {ERROR_OK, ""};
     if (is_command) {
         connection_next_command(wait->connection);
     }
-    if (connection_call(wait->connection, request, is_command, false, &reply, &error) != ERROR_OK) {
+    if (connection_call(wait->connection, &request, is_command, false, &reply, &error) !=
+        ERROR_OK) {
         (void)text_copy(why, GUESS_SIZE, error.message);
         wait->failure = error.code == ERROR_DENIED ? complain(&error) : EXIT_DONE;
         return false;
@@ -76,20 +78,14 @@ static bool ask_leader(struct stop_wait *wait, Noctua__Request *request, json_t 
 static bool fetch(struct stop_wait *wait, const char *what, json_t **ret_document,
                   char why[GUESS_SIZE]) {
     Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
     query.what = request_text(what);
-    request.body_case = NOCTUA__REQUEST__BODY_QUERY;
-    request.query = &query;
-    return ask_leader(wait, &request, ret_document, why);
+    return ask_leader(wait, &query.base, ret_document, why);
 }
 
 static bool hand_over(struct stop_wait *wait, char why[GUESS_SIZE]) {
     Noctua__TransferLeaderRequest transfer = NOCTUA__TRANSFER_LEADER_REQUEST__INIT;
-    Noctua__Request request = NOCTUA__REQUEST__INIT;
     transfer.reason = request_text("the node is about to stop");
-    request.body_case = NOCTUA__REQUEST__BODY_TRANSFER_LEADER;
-    request.transfer_leader = &transfer;
-    return ask_leader(wait, &request, NULL, why);
+    return ask_leader(wait, &transfer.base, NULL, why);
 }
 
 /* Records the leader's applied index, and returns the index that was recorded LOOKS_KEPT polls ago.

@@ -93,7 +93,7 @@ static int run_query(const struct options *options, uint8_t which) {
 
 static int run_command(const struct options *options) {
     Noctua__ResumeAutomationRequest wanted = NOCTUA__RESUME_AUTOMATION_REQUEST__INIT;
-    return ask_command(options, &wanted.base, NULL);
+    return ask_command(options, &wanted.base, ASK_COMMAND, NULL);
 }
 
 static int fetch(const struct options *options, const char *what, json_t **ret_document) {
