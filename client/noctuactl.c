@@ -6,13 +6,12 @@
 int main(int argc, char **argv) {
     static struct options options;
     static struct settings settings;
-    const struct client_command *command;
     streams_prepare();
     pem_never_ask();
-    enum exit_code status = client_parse(argc, argv, &options, &command);
+    enum exit_code status = client_parse(argc, argv, &options);
     if (status != EXIT_DONE) {
         return streams_finish((int)status);
     }
     settings_find(&options, &settings);
-    return streams_finish(command->run(&options));
+    return streams_finish(options.command->run(&options));
 }

@@ -202,10 +202,8 @@ int run_help(const struct options *options) {
                    count > 1 ? options->arguments[1] : "");
     (void)snprintf(beginning, sizeof beginning, "%s ", words);
     const struct client_command *command = client_find_command(words);
-    bool is_group = false; /* "nodes" is a command and a group, "spec" only a group */
-    for (uint32_t i = 0; i < client_command_count; i++) {
-        is_group = is_group || stands_for(beginning, &client_commands[i]);
-    }
+    /* "nodes" is a command and a group, "spec" only a group. */
+    bool is_group = client_begins_command(words);
     if (command == NULL && !is_group) {
         return complain_with(EXIT_USAGE, "%s", client_unknown_command(words, unknown));
     }

@@ -28,17 +28,6 @@ struct parsed {
     bool given[OPTION_COUNT];
 };
 
-static bool begins_a_command(const char *word) {
-    size_t length = strlen(word);
-    for (uint32_t i = 0; i < client_command_count; i++) {
-        if (text_starts_with(client_commands[i].words, word) &&
-            client_commands[i].words[length] == ' ') {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* "nodes ad": the second word is a misspelt command of the group "nodes". */
 static bool is_misspelt(const struct parsed *parsed, const char *word) {
     size_t length = strlen(parsed->words);
@@ -85,7 +74,7 @@ static void take_word(struct parsed *parsed, const char *word, struct argp_state
     }
     parsed->options.command = command;
     memcpy(parsed->words, longer, sizeof longer);
-    if (command == NULL && !begins_a_command(longer)) {
+    if (command == NULL && !client_begins_command(longer)) {
         char unknown[GUESS_SIZE];
         argp_error(state, "%s", client_unknown_command(longer, unknown));
     }
@@ -288,8 +277,7 @@ static void run_argp(int argc, char **argv, struct parsed *parsed) {
     parsed->options.has_expected = parsed->given[OPTION_EXPECTED];
 }
 
-enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
-                            const struct client_command **ret_command) {
+enum exit_code client_parse(int argc, char **argv, struct options *ret_options) {
     static char words[WORDS_SIZE];
     struct parsed parsed = {0};
     parsed.options.timeout_ms = TIMEOUT_DEFAULT_MS;
@@ -308,7 +296,6 @@ enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
         parsed.options.argument_count = words[0] == '\0' ? 0 : 1;
     }
     *ret_options = parsed.options;
-    *ret_command = parsed.options.command;
     bool only_informs = parsed.options.version || parsed.options.help;
     return only_informs ? EXIT_DONE : (enum exit_code)check_options(&parsed);
 }

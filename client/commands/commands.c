@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/advice.h"
@@ -432,6 +433,17 @@ const struct client_command *client_find_command(const char *words) {
         }
     }
     return NULL;
+}
+
+bool client_begins_command(const char *words) {
+    size_t length = strlen(words);
+    for (uint32_t i = 0; i < client_command_count; i++) {
+        if (text_starts_with(client_commands[i].words, words) &&
+            client_commands[i].words[length] == ' ') {
+            return true;
+        }
+    }
+    return false;
 }
 
 const char *client_unknown_command(const char *words, char text[GUESS_SIZE]) {

@@ -125,6 +125,8 @@ struct client_command {
 extern const struct client_command client_commands[];
 extern const uint32_t client_command_count;
 const struct client_command *client_find_command(const char *words); /* NULL if there is none */
+/* Whether a longer command begins with these words, as with "spec" and "nodes". */
+bool client_begins_command(const char *words);
 /* "0 done, 1 internal error, ..." */
 extern const char client_exit_statuses[];
 /* "there is no command 'spec aply'; did you mean 'spec apply'?" */
@@ -142,8 +144,7 @@ bool client_takes(const struct client_command *command, const struct client_opti
 /* Parses the command line. After a mistake, it prints a message and returns EXIT_USAGE, unless argp
  * has found the mistake and ended the process. --help and --version become the commands of those
  * names. The options point into argv, which is rearranged. */
-enum exit_code client_parse(int argc, char **argv, struct options *ret_options,
-                            const struct client_command **ret_command);
+enum exit_code client_parse(int argc, char **argv, struct options *ret_options);
 /* Rewrites the arguments that getopt would misread. Returns false if an argument is mistyped, after
  * printing what was probably meant. */
 bool arguments_prepare(int *argc, char **argv);

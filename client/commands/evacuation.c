@@ -192,18 +192,21 @@ static struct evacuee *add_row(struct evacuation *evacuation, const json_t *row)
     return evacuee;
 }
 
+/* If `status` has the service's concern with this word, skips the service for that reason and
+ * returns true. */
+static bool skip_for_concern(struct evacuee *evacuee, const json_t *status, const char *word) {
+    const json_t *concern = find_concern(status, word, evacuee->name);
+    if (concern != NULL) {
+        skip(evacuee, field_text(concern, "text"), field_text(concern, "command"));
+    }
+    return concern != NULL;
+}
+
 /* Skips the service, and returns true, if `status` says that its move ended between two regions or
  * has stopped until a person acts. */
 static bool skip_stopped(struct evacuee *evacuee, const json_t *status) {
-    static const char *const words[] = {"HALF MOVED", "STOPPED"};
-    for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
-        const json_t *concern = find_concern(status, words[i], evacuee->name);
-        if (concern != NULL) {
-            skip(evacuee, field_text(concern, "text"), field_text(concern, "command"));
-            return true;
-        }
-    }
-    return false;
+    return skip_for_concern(evacuee, status, "HALF MOVED") ||
+           skip_for_concern(evacuee, status, "STOPPED");
 }
 
 static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t *status) {
@@ -247,10 +250,8 @@ static bool has_users(const struct evacuation *evacuation, const json_t *row) {
 /* Skips a service that no move will take further, but whose records may lead to the region. */
 static void skip_left_behind(const struct evacuation *evacuation, struct evacuee *evacuee,
                              const json_t *status) {
-    const json_t *concern = find_concern(status, "RECORDS ELSEWHERE", evacuee->name);
     char why[REASON_SIZE];
-    if (concern != NULL) {
-        skip(evacuee, field_text(concern, "text"), field_text(concern, "command"));
+    if (skip_for_concern(evacuee, status, "RECORDS ELSEWHERE")) {
         return;
     }
     (void)snprintf(why, sizeof why, "some of its records may point to %s", evacuation->region);

@@ -27,7 +27,8 @@ enum {
 
 /* What is to be issued, and where to. */
 struct issue {
-    const char *file; /* "node" or "user" */
+    const char *kind;                /* "node" or "user" */
+    const char *pem_name, *key_name; /* of the files */
     const char *usage;
     const char *out_directory;
     const char *name;
@@ -165,21 +166,6 @@ static enum error_code read_cluster(const struct pki *pki, const struct pki_auth
     return ERROR_OK;
 }
 
-static enum error_code check_out_files(const struct pki *pki, const struct issue *issue,
-                                       struct error *error) {
-    char name[16];
-    static const char *const endings[] = {"pem", "key"};
-    for (size_t i = 0; i < ARRAY_LENGTH(endings); i++) {
-        (void)snprintf(name, sizeof name, "%s.%s", issue->file, endings[i]);
-        enum error_code code =
-            pki->overwrite ? ERROR_OK : pki_check_absent(issue->out_directory, name, error);
-        if (code != ERROR_OK) {
-            return code;
-        }
-    }
-    return ERROR_OK;
-}
-
 /* Copies the CA's ca.pem and crl.pem into the new certificate's directory. */
 static enum error_code write_trust(const struct pki *pki, const struct pki_authority *authority,
                                    const char *out_directory, struct error *error) {
@@ -219,8 +205,6 @@ static bool format_serial(const ASN1_INTEGER *serial, char to[PKI_SERIAL_SIZE]) 
 static enum error_code write_issued(const struct pki *pki, const struct pki_authority *authority,
                                     const struct issue *issue, X509 *certificate, EVP_PKEY *key,
                                     char serial[PKI_SERIAL_SIZE], struct error *error) {
-    char pem_name[16];
-    char key_name[16];
     char until[CLOCK_TEXT_SIZE];
     char line[PKI_SERIAL_SIZE + CLOCK_TEXT_SIZE + PKI_URI_SIZE + 4];
     if (!format_serial(X509_get0_serialNumber(certificate), serial)) {
@@ -228,16 +212,15 @@ static enum error_code write_issued(const struct pki *pki, const struct pki_auth
     }
     clock_format_utc((uint64_t)pki_end_s(certificate) * 1000, until);
     (void)snprintf(line, sizeof line, "%s %s %s\n", serial, until, issue->uri);
-    (void)snprintf(pem_name, sizeof pem_name, "%s.pem", issue->file);
-    (void)snprintf(key_name, sizeof key_name, "%s.key", issue->file);
     /* Record the certificate in `issued` before writing it, so that every certificate can be found
      * and revoked. */
     enum error_code code = pki_append_line(pki->directory, "issued", line, error);
     code = code != ERROR_OK ? code : write_trust(pki, authority, issue->out_directory, error);
-    code = code != ERROR_OK ? code : pki_write_key(issue->out_directory, key_name, key, error);
+    code =
+        code != ERROR_OK ? code : pki_write_key(issue->out_directory, issue->key_name, key, error);
     return code != ERROR_OK
                ? code
-               : pki_write_certificate(issue->out_directory, pem_name, certificate, error);
+               : pki_write_certificate(issue->out_directory, issue->pem_name, certificate, error);
 }
 
 /* The name becomes part of a string that OpenSSL parses, so it may hold only the characters of DNS
@@ -277,7 +260,11 @@ static enum error_code sign_and_write(const struct pki *pki, const struct pki_au
     code = code != ERROR_OK
                ? code
                : directory_make(issue->out_directory, 0700, DIRECTORY_OWN_GROUP, error);
-    code = code != ERROR_OK ? code : check_out_files(pki, issue, error);
+    if (code == ERROR_OK && !pki->overwrite) {
+        code = pki_check_absent(issue->out_directory, issue->pem_name, error);
+        code = code != ERROR_OK ? code
+                                : pki_check_absent(issue->out_directory, issue->key_name, error);
+    }
     if (code != ERROR_OK) {
         return code;
     }
@@ -311,7 +298,7 @@ static enum error_code issue_certificate(const struct pki *pki, struct issue *is
     enum error_code code = authority_open(pki, &authority, error);
     code = code != ERROR_OK ? code : read_cluster(pki, &authority, issue->cluster, error);
     if (code == ERROR_OK) {
-        (void)TEXT_APPEND(issue->uri, "noctua://%s/%s/%s%s", issue->cluster, issue->file,
+        (void)TEXT_APPEND(issue->uri, "noctua://%s/%s/%s%s", issue->cluster, issue->kind,
                           issue->name, issue->query);
         (void)TEXT_APPEND(alternatives, "URI:%s", issue->uri);
     }
@@ -329,7 +316,9 @@ static enum error_code issue_certificate(const struct pki *pki, struct issue *is
 enum error_code pki_issue_node(const struct pki *pki, const char *id, const char *const *names,
                                size_t name_count, unsigned days, const char *out_directory,
                                char ret_serial[PKI_SERIAL_SIZE], struct error *error) {
-    struct issue issue = {.file = "node",
+    struct issue issue = {.kind = "node",
+                          .pem_name = "node.pem",
+                          .key_name = "node.key",
                           .usage = "serverAuth,clientAuth",
                           .out_directory = out_directory,
                           .name = id,
@@ -342,7 +331,7 @@ enum error_code pki_issue_node(const struct pki *pki, const char *id, const char
     }
     code = code != ERROR_OK ? code : issue_certificate(pki, &issue, ret_serial, error);
     if (code == ERROR_OK) {
-        pki_let_daemon_read(out_directory, "node.key");
+        pki_let_daemon_read(out_directory, issue.key_name);
     }
     return code;
 }
@@ -385,7 +374,9 @@ enum error_code pki_issue_user(const struct pki *pki, const char *name, const ch
         return code;
     }
     /* clientAuth alone: a person's certificate can't serve as a node's. */
-    struct issue issue = {.file = "user",
+    struct issue issue = {.kind = "user",
+                          .pem_name = "user.pem",
+                          .key_name = "user.key",
                           .usage = "clientAuth",
                           .out_directory = out_directory,
                           .name = name,

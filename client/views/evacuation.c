@@ -30,39 +30,26 @@ static const struct column progress_columns[] = {
     {"STEP", "step", as_text},    {0},
 };
 
-static void print_explained(const json_t *services, FILE *out) {
-    bool any = false;
+/* Prints a line for each service that has a text under `key`, with `heading` before the first. */
+static void print_notes(const json_t *document, const char *heading, const char *key,
+                        bool with_command, FILE *out) {
+    const json_t *services = json_object_get(document, "services");
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *service = json_array_get(services, i);
-        const char *why = field_text(service, "why");
-        const char *command = field_text(service, "command");
-        if (why[0] != '\0') {
-            (void)fprintf(out, "%s  %s: %s%s%s\n", any ? "" : "For you to do:\n",
-                          field_text(service, "name"), why, command[0] == '\0' ? "" : ": ",
-                          command);
-            any = true;
-        }
-    }
-}
-
-static void print_warnings(const json_t *services, FILE *out) {
-    bool any = false;
-    for (size_t i = 0; i < json_array_size(services); i++) {
-        const json_t *service = json_array_get(services, i);
-        const char *warning = field_text(service, "warning");
-        if (warning[0] != '\0') {
-            (void)fprintf(out, "%s  %s: %s\n", any ? "" : "WARNING:\n", field_text(service, "name"),
-                          warning);
-            any = true;
+        const char *note = field_text(service, key);
+        const char *command = with_command ? field_text(service, "command") : "";
+        if (note[0] != '\0') {
+            (void)fprintf(out, "%s  %s: %s%s%s\n", heading, field_text(service, "name"), note,
+                          command[0] == '\0' ? "" : ": ", command);
+            heading = "";
         }
     }
 }
 
 void view_evacuation_plan(const json_t *document, FILE *out) {
-    const json_t *services = json_object_get(document, "services");
     table_show(table_of(plan_columns, document, "services"), out);
-    print_warnings(services, out);
-    print_explained(services, out);
+    print_notes(document, "WARNING:\n", "warning", false, out);
+    print_notes(document, "For you to do:\n", "why", true, out);
 }
 
 /* The rows of one state that a small screen shows: from `begin` on, before `end`. */
@@ -128,5 +115,5 @@ void view_evacuation_rows(const json_t *document, size_t room, FILE *out) {
 
 void view_evacuation(const json_t *document, FILE *out) {
     view_evacuation_rows(document, SIZE_MAX, out);
-    print_explained(json_object_get(document, "services"), out);
+    print_notes(document, "For you to do:\n", "why", true, out);
 }

@@ -310,7 +310,7 @@ static bool emit_array(yaml_emitter_t *emitter, const json_t *value) {
 }
 
 static bool emit_value(yaml_emitter_t *emitter, const json_t *value) {
-    char number[CELL_SIZE];
+    char number[CELL_SIZE] = "";
     switch (json_typeof(value)) {
     case JSON_OBJECT:
         return emit_object(emitter, value);
@@ -319,18 +319,12 @@ static bool emit_value(yaml_emitter_t *emitter, const json_t *value) {
     case JSON_STRING:
         return emit_scalar(emitter, json_string_value(value),
                            needs_quotes(json_string_value(value)));
-    case JSON_INTEGER:
-        (void)snprintf(number, sizeof number, "%" JSON_INTEGER_FORMAT, json_integer_value(value));
-        return emit_scalar(emitter, number, false);
     case JSON_REAL:
         format_real(json_real_value(value), number);
         return emit_scalar(emitter, number, false);
-    case JSON_TRUE:
-        return emit_scalar(emitter, "true", false);
-    case JSON_FALSE:
-        return emit_scalar(emitter, "false", false);
-    default:
-        return emit_scalar(emitter, "null", false);
+    default: /* an integer, true, false and null are written as in JSON */
+        (void)json_dumpb(value, number, sizeof number - 1, JSON_ENCODE_ANY);
+        return emit_scalar(emitter, number, false);
     }
 }
 

@@ -415,10 +415,7 @@ void view_nodes(const json_t *document, FILE *out) {
     table_show(table_of(node_columns, document, "nodes"), out);
     view_line(document, "sentence", out);
     view_line(document, "outlook", out);
-    const json_t *warnings = json_object_get(document, "warnings");
-    for (size_t i = 0; i < json_array_size(warnings); i++) {
-        (void)fprintf(out, "warning: %s\n", line_of(json_array_get(warnings, i)));
-    }
+    view_warnings(document, out);
 }
 
 void view_version(const json_t *document, FILE *out) {

@@ -27,7 +27,7 @@ void view_history_of_move(const json_t *document, FILE *out);
 void view_runs(const json_t *document, FILE *out);
 /* One run, or a runbook before it is run, with its steps. */
 void view_run(const json_t *run, FILE *out);
-/* The warnings of a run, or of the plan of a move. */
+/* The warnings of a run, of the plan of a move, or about the nodes. */
 void view_warnings(const json_t *document, FILE *out);
 /* Lists the runbooks of a service. */
 void view_runbooks(const json_t *document, FILE *out);

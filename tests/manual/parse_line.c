@@ -4,6 +4,5 @@
 
 int main(int argc, char **argv) {
     static struct options options;
-    const struct client_command *command;
-    return (int)client_parse(argc, argv, &options, &command);
+    return (int)client_parse(argc, argv, &options);
 }

@@ -111,12 +111,12 @@ static int type(const wordexp_t *words) {
     assert_true(child >= 0);
     if (child == 0) {
         static struct options options;
-        const struct client_command *command;
-        enum exit_code status =
-            client_parse((int)words->we_wordc, words->we_wordv, &options, &command);
-        bool is_local =
-            text_starts_with(command->words, "spec ") || text_starts_with(command->words, "pki ");
-        _exit(status != EXIT_DONE ? (int)status : is_local ? ASKED : command->run(&options));
+        enum exit_code status = client_parse((int)words->we_wordc, words->we_wordv, &options);
+        bool is_local = text_starts_with(options.command->words, "spec ") ||
+                        text_starts_with(options.command->words, "pki ");
+        _exit(status != EXIT_DONE ? (int)status
+              : is_local          ? ASKED
+                                  : options.command->run(&options));
     }
     int status;
     assert_int_equal(waitpid(child, &status, 0), child);

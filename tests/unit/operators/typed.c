@@ -65,16 +65,15 @@ const char *connection_id(const struct connection *connection) {
 
 int type_line(const char *line, typed_ask ask) {
     static struct options options;
-    const struct client_command *command;
     wordexp_t words;
     if (wordexp(line, &words, WRDE_NOCMD | WRDE_UNDEF) != 0) {
         return EXIT_USAGE;
     }
     ask_group = ask;
-    int status = (int)client_parse((int)words.we_wordc, words.we_wordv, &options, &command);
+    int status = (int)client_parse((int)words.we_wordc, words.we_wordv, &options);
     if (status == EXIT_DONE) {
         options.yes = true;
-        status = command->run(&options);
+        status = options.command->run(&options);
     }
     wordfree(&words);
     return status;
