@@ -201,7 +201,6 @@ static enum error_code save(const struct new_directory *directory, const char *n
                                : directory_write(directory->draft, file, mode, DIRECTORY_OWN_GROUP,
                                                  text->data, text->size_bytes, error);
     buffer_forget(text);
-    buffer_init(text, 0);
     return code;
 }
 
@@ -233,11 +232,10 @@ static enum error_code issue_node(struct init *init, const struct init_node *nod
  * that `noctuad install` uses, so that an unusable bundle is noticed before anybody copies it to a
  * machine. */
 static enum error_code check_bundle(const struct bundle *bundle, struct error *error) {
-    struct buffer text;
+    struct buffer text = {0};
     struct yaml_tree tree = {NULL, NULL};
     struct bundle parsed;
     struct node_config config;
-    buffer_init(&text, 0);
     bundle_write(bundle, &text);
     enum error_code code =
         text.failed ? error_set(error, ERROR_NO_MEMORY, "needs more memory")
@@ -249,8 +247,7 @@ static enum error_code check_bundle(const struct bundle *bundle, struct error *e
 
 static enum error_code save_node(struct init *init, const struct init_node *node,
                                  struct error *error) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     if (init->group.image == NULL) {
         bundle_write(&init->bundle, &text);
         return save(&init->out, node->name, ".bundle", 0600, &text, error);
@@ -265,8 +262,7 @@ static enum error_code save_node(struct init *init, const struct init_node *node
 
 static enum error_code write_node(struct init *init, const struct init_node *node,
                                   struct error *error) {
-    struct buffer config;
-    buffer_init(&config, 0);
+    struct buffer config = {0};
     init_write_config(&init->group, node, &config);
     init->bundle.config = config.failed ? "" : config.data;
     enum error_code code = issue_node(init, node, error);
@@ -286,19 +282,17 @@ static enum error_code write_spec(const struct init *init, struct error *error) 
     for (uint32_t i = 0; i < INIT_RECEIVER_COUNT; i++) {
         count -= init->group.has_receiver[i];
     }
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     init_write_spec(&init->group, count == 1 ? bundle->secrets[0].name : "noctua.key", &text);
     return save(&init->out, "spec", ".yaml", 0644, &text, error);
 }
 
 static enum error_code write_settings(const struct init *init, struct error *error) {
-    struct buffer text;
+    struct buffer text = {0};
     if (pki_issue_user(&init->pki, init->admin, "admin", NULL, 0, PKI_DAYS_CERTIFICATE,
                        init->settings.draft, NULL, error) != ERROR_OK) {
         return error->code;
     }
-    buffer_init(&text, 0);
     for (uint32_t i = 0; i < init->group.node_count; i++) {
         buffer_append_format(&text, "%s\n", INIT_ADDRESS(&init->group.nodes[i].address, 1));
     }
@@ -451,8 +445,7 @@ static void append_remarks(const struct init_group *group, struct buffer *out) {
 
 static void tell_what_is_next(const struct options *options, const struct init *init) {
     const struct init_group *group = &init->group;
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     buffer_append_format(&text,
                          "The nodes' files and a spec are in %s. Keep pki/ca.key there offline.\n"
                          "Your settings, as the admin %s, are in %s.\n",
@@ -472,8 +465,7 @@ static void tell_what_is_next(const struct options *options, const struct init *
 
 static void tell_of_added_node(const struct options *options, const struct init *init) {
     const struct init_node *node = &init->group.nodes[init->group.node_count - 1];
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     append_remarks(&init->group, &text);
     if (init->group.predecessor[0] != '\0') {
         buffer_append_format(&text,

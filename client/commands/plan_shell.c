@@ -25,8 +25,7 @@ static int ask_any_node(const struct options *options, const char *what, const c
 }
 
 static int read_sources(const struct options *options, struct sources *sources) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     int status = ask_any_node(options, "service", options->arguments[0], &sources->service);
     status = status == EXIT_DONE ? ask_any_node(options, "version", "", &sources->version) : status;
     status = status == EXIT_DONE ? spec_fetch(options, &text) : status;
@@ -86,7 +85,7 @@ static void view_script(const json_t *document, FILE *out) {
 static int print_script(const struct options *options, const struct sources *sources) {
     const char *name = json_member_text(sources->service, "name");
     const json_t *capacities = json_object_get(sources->service, "capacity");
-    struct buffer script;
+    struct buffer script = {0};
     struct error error = {ERROR_NO_MEMORY, "out of memory"};
     struct by_hand move = {.spec = &sources->spec,
                            .cluster = json_member_text(sources->version, "cluster"),
@@ -104,7 +103,6 @@ static int print_script(const struct options *options, const struct sources *sou
         move.copies[c] = (uint32_t)field_u64(json_array_get(capacities, c), "wanted");
     }
     find_members(sources, &move);
-    buffer_init(&script, 0);
     json_t *document = by_hand_write(&move, &error) != ERROR_OK
                            ? NULL
                            : json_pack("{ssssss}", "service", name, "to",

@@ -228,9 +228,8 @@ int run_spec_rollback(const struct options *options) {
 }
 
 int run_spec_schema(const struct options *options) {
-    struct buffer text;
+    struct buffer text = {0};
     (void)options;
-    buffer_init(&text, 0);
     spec_print_schema(&text);
     output_buffer(&text, stdout);
     return EXIT_DONE;

@@ -64,22 +64,20 @@ static void walk(struct lines *lines, const struct yaml_node *node, const char *
 }
 
 static bool is_witness(const struct yaml_node *region) {
-    const struct yaml_node *role = region->kind == YAML_MAPPING ? yaml_find(region, "role") : NULL;
-    return role != NULL && role->kind == YAML_SCALAR && text_equal(role->text, "witness");
+    const struct yaml_node *role = yaml_find(region, "role");
+    return role != NULL && text_equal(role->text, "witness");
 }
 
 /* A service without `targets` prefers regions in the order of `regions`. This is the only place
  * where the order of keys matters, so add a line with that order. */
 static void add_targets(struct lines *lines, const struct yaml_node *service,
                         const struct yaml_node *regions) {
-    const struct yaml_node *home =
-        service->kind == YAML_MAPPING ? yaml_find(service, "home") : NULL;
+    const struct yaml_node *home = yaml_find(service, "home");
     char path[PATH_SIZE];
-    struct buffer order;
+    struct buffer order = {0};
     if (home == NULL || home->kind != YAML_SCALAR || yaml_find(service, "targets") != NULL) {
         return;
     }
-    buffer_init(&order, 0);
     for (const struct yaml_node *region = regions->first; region != NULL; region = region->next) {
         if (!is_witness(region) && !text_equal(region->key->text, home->text)) {
             buffer_append_format(&order, "%s%s", order.size_bytes == 0 ? "" : ", ",
@@ -92,8 +90,7 @@ static void add_targets(struct lines *lines, const struct yaml_node *service,
 }
 
 static void add_derived(struct lines *lines, const struct yaml_node *root) {
-    const struct yaml_node *regions =
-        root->kind == YAML_MAPPING ? yaml_find(root, "regions") : NULL;
+    const struct yaml_node *regions = yaml_find(root, "regions");
     const struct yaml_node *services = regions == NULL ? NULL : yaml_find(root, "services");
     if (services == NULL || services->kind != YAML_MAPPING || regions->kind != YAML_MAPPING) {
         return;

@@ -33,8 +33,7 @@ struct spec_source {
     struct buffer text;
     char *names[SPEC_FILE_MAX]; /* of a directory's files */
     uint32_t file_count;
-    struct source_line *lines; /* NULL if the text is a single file */
-    uint32_t line_count, line_room;
+    struct buffer origins; /* a struct source_line for each line; empty for a single file */
 };
 
 /* One file of a directory. */
@@ -80,8 +79,7 @@ static int read_into(const char *path, struct buffer *ret) {
 }
 
 void spec_print_findings(const struct spec_findings *findings) {
-    struct buffer words;
-    buffer_init(&words, 0);
+    struct buffer words = {0};
     findings_format(findings, &words);
     output_buffer(&words, stderr);
 }
@@ -89,20 +87,22 @@ void spec_print_findings(const struct spec_findings *findings) {
 /* Prints findings in a directory's joined text, each with the file and line that it came from. */
 static void print_findings_by_file(const struct spec_source *source,
                                    const struct spec_findings *findings) {
+    const struct source_line *lines = (const void *)source->origins.data;
+    size_t line_count = source->origins.size_bytes / sizeof *lines;
     for (uint32_t i = 0; i < findings->count; i++) {
         const struct finding *finding = &findings->items[i];
         const char *severity = finding->severity == FINDING_ERROR ? "error" : "warning";
-        bool placed = finding->line > 0 && finding->line <= source->line_count;
+        bool placed = finding->line > 0 && finding->line <= line_count;
         if (!placed) {
             (void)fprintf(stderr, "%s: %s: %s\n", findings->file, severity, finding->message);
             continue;
         }
-        const struct source_line *line = &source->lines[finding->line - 1];
+        const struct source_line *line = &lines[finding->line - 1];
         int32_t column = (int32_t)finding->column - line->shift;
         (void)fprintf(stderr, "%s:%" PRIu32 ":%" PRId32 ": %s: %s", source->names[line->file],
                       line->line, column > 0 ? column : 1, severity, finding->message);
-        if (finding->first_line > 0 && finding->first_line <= source->line_count) {
-            const struct source_line *first = &source->lines[finding->first_line - 1];
+        if (finding->first_line > 0 && finding->first_line <= line_count) {
+            const struct source_line *first = &lines[finding->first_line - 1];
             (void)fprintf(stderr, ": first in %s, line %" PRIu32, source->names[first->file],
                           first->line);
         }
@@ -117,17 +117,10 @@ static void print_findings_by_file(const struct spec_source *source,
 
 /* Records where the next line of the joined text comes from. */
 static void add_origin(struct spec_source *source, uint32_t file, uint32_t line, int32_t shift) {
-    if (source->line_count == source->line_room) {
-        uint32_t room = source->line_room == 0 ? 256 : 2 * source->line_room;
-        struct source_line *grown = realloc(source->lines, room * sizeof *grown);
-        if (grown == NULL) {
-            source->text.failed = true;
-            return;
-        }
-        source->lines = grown;
-        source->line_room = room;
+    const struct source_line origin = {file, line, shift};
+    if (!buffer_append(&source->origins, &origin, sizeof origin)) {
+        source->text.failed = true;
     }
-    source->lines[source->line_count++] = (struct source_line){file, line, shift};
 }
 
 static void add_line(struct spec_source *source, const char *text, size_t length, uint32_t file,
@@ -240,10 +233,8 @@ static int read_part(const char *name, struct part *part) {
         spec_print_findings(&findings);
         return EXIT_USAGE;
     }
-    if (part->tree.root != NULL && part->tree.root->kind == YAML_MAPPING) {
-        part->services = yaml_find_entry(part->tree.root, "services");
-        part->is_main = yaml_find(part->tree.root, "regions") != NULL;
-    }
+    part->services = yaml_find_entry(part->tree.root, "services");
+    part->is_main = yaml_find(part->tree.root, "regions") != NULL;
     return EXIT_DONE;
 }
 
@@ -276,7 +267,7 @@ static void add_services(struct spec_source *source, const struct part *part, ui
                   (int32_t)indent - (int32_t)(services->first->key->column - 1));
         return;
     }
-    for (const struct yaml_node *node = services == NULL ? NULL : services->first; node != NULL;
+    for (const struct yaml_node *node = yaml_first_child(services); node != NULL;
          node = node->next) {
         add_node(source, node, file, indent);
     }
@@ -334,14 +325,15 @@ static int find_main(const struct spec_source *source, const struct part *parts,
         }
     }
     if (source->file_count == 0) {
-        (void)fprintf(stderr, "noctuactl: %s is a directory without .yaml files\n", path);
-    } else if (found != 1) {
-        (void)fprintf(stderr,
-                      "noctuactl: %s: one of its %" PRIu32 " .yaml files must have `regions`, and "
-                      "only one; %" PRIu32 " do\n",
-                      path, source->file_count, found);
+        return complain_with(EXIT_USAGE, "%s is a directory without .yaml files", path);
     }
-    return found == 1 ? EXIT_DONE : EXIT_USAGE;
+    if (found != 1) {
+        return complain_with(EXIT_USAGE,
+                             "%s: one of its %" PRIu32 " .yaml files must have `regions`, and "
+                             "only one; %" PRIu32 " do",
+                             path, source->file_count, found);
+    }
+    return EXIT_DONE;
 }
 
 /* --- which entries of a directory belong to the spec --- */
@@ -480,7 +472,7 @@ static int parse(const char *path, const struct spec_source *source, struct spec
     const char *text = source->text.data == NULL ? "" : source->text.data;
     memset(ret, 0, sizeof *ret);
     enum error_code code = spec_parse(text, source->text.size_bytes, path, ret, &findings);
-    if (source->lines == NULL) {
+    if (source->origins.size_bytes == 0) {
         spec_print_findings(&findings);
     } else {
         print_findings_by_file(source, &findings);
@@ -500,7 +492,7 @@ int spec_read(const char *path, struct buffer *ret_text, struct spec *ret_spec) 
     for (uint32_t i = 0; i < source.file_count; i++) {
         free(source.names[i]);
     }
-    free(source.lines);
+    buffer_finish(&source.origins);
     *ret_text = source.text;
     return status;
 }

@@ -50,8 +50,7 @@ bool node_become_owner(const char *directory) {
 
 static void warn_of_control(const struct node_config *config, const char *path) {
     struct spec_findings *findings = allocate_zeroed(sizeof *findings);
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     findings_init(findings, path);
     control_check(config, findings);
     findings_format(findings, &text);
