@@ -9,8 +9,8 @@
 
 #include "base/allocate.h"
 #include "base/saved_text.h"
-#include "base/text.h"
 #include "config/secret.h"
+#include "value/table.h"
 
 #define FORMAT_KEY "noctua_bundle"
 #define FORMAT "1"
@@ -148,7 +148,6 @@ static enum error_code read_secrets(const struct yaml_node *secrets, struct bund
 }
 
 static enum error_code check_keys(const struct yaml_node *root, struct error *error) {
-    static const char *const keys[] = {FORMAT_KEY, "config", "tls", "secrets", "end"};
     const struct yaml_node *format = yaml_find(root, FORMAT_KEY);
     if (format == NULL || !text_equal(format->text, FORMAT)) {
         return error_set(error, ERROR_INVALID,
@@ -156,11 +155,7 @@ static enum error_code check_keys(const struct yaml_node *root, struct error *er
                          "version that wrote it");
     }
     for (const struct yaml_node *entry = root->first; entry != NULL; entry = entry->next) {
-        bool is_known = false;
-        for (size_t i = 0; i < ARRAY_LENGTH(keys); i++) {
-            is_known = is_known || text_equal(entry->key->text, keys[i]);
-        }
-        if (!is_known) {
+        if (!IS_ONE_OF(entry->key->text, FORMAT_KEY, "config", "tls", "secrets", "end")) {
             return refuse_entry(entry, "is unknown; the node's settings belong below `config`",
                                 error);
         }

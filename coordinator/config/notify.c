@@ -74,6 +74,14 @@ static const struct value_row service_rows[] = {
 const struct value_table notify_service_keys = {service_rows, ARRAY_LENGTH(service_rows),
                                                 "`notify` of a service"};
 
+const char *severity_text(enum severity severity) {
+    return (unsigned)severity < SEVERITY_COUNT ? severity_words[severity] : "?";
+}
+
+const char *receiver_kind_text(enum receiver_kind kind) {
+    return (unsigned)kind < RECEIVER_KIND_COUNT ? receiver_rows[kind].key : "?";
+}
+
 /* --- lists of words --- */
 
 /* A receiver's `email` and `components` may be a YAML list, or one text with separators, as a mail

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "notify_reader.h"
+#include "spec/reader.h"
 
 /* For each kind of message, the texts for an outage, a planned move and a drill. The texts for an
  * outage follow the usual disaster-recovery plan. The other texts must not sound like an outage. */
@@ -40,28 +40,14 @@ static const struct {
 #undef X
 };
 
-const char *severity_text(enum severity severity) {
-    static const char *const words[] = {"P0", "P1", "P2", "P3"};
-    return (unsigned)severity < SEVERITY_COUNT ? words[severity] : "?";
-}
-
-const char *receiver_kind_text(enum receiver_kind kind) {
-    static const char *const words[] = {"slack", "statuspage", "email", "webhook"};
-    return (unsigned)kind < RECEIVER_KIND_COUNT ? words[kind] : "?";
-}
-
 /* Returns the index of the variable with this name, or -1 if there is no such variable. */
 static int find_variable(const char *name, size_t length) {
     for (size_t i = 0; i < ARRAY_LENGTH(variables); i++) {
-        if (strlen(variables[i].name) == length && memcmp(variables[i].name, name, length) == 0) {
+        if (value_is_word(name, length, variables[i].name)) {
             return (int)i;
         }
     }
     return -1;
-}
-
-static size_t name_length(const char *text) {
-    return strspn(text, LETTERS "_");
 }
 
 bool notify_is_variable(const char *name) {
@@ -69,14 +55,11 @@ bool notify_is_variable(const char *name) {
 }
 
 const char *notify_unknown_variable(const char *text, size_t *ret_length) {
-    for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
-        size_t length = name_length(at + 1);
-        if (length > 0 && find_variable(at + 1, length) < 0) {
-            *ret_length = length;
-            return at + 1;
-        }
+    const char *name = reader_next_variable(text, ret_length);
+    while (name != NULL && find_variable(name, *ret_length) >= 0) {
+        name = reader_next_variable(name, ret_length);
     }
-    return NULL;
+    return name;
 }
 
 const char *notify_text(const struct notify_service *service, enum message_kind kind,
@@ -86,19 +69,15 @@ const char *notify_text(const struct notify_service *service, enum message_kind 
 }
 
 void notify_write(const char *text, const struct notify_values *values, struct buffer *out) {
-    while (*text != '\0') {
-        size_t plain = strcspn(text, "$");
-        (void)buffer_append(out, text, plain);
-        text += plain;
-        size_t length = *text == '$' ? name_length(text + 1) : 0;
-        int variable = find_variable(text + (*text == '$'), length);
+    size_t length = 0;
+    for (const char *name = text; (name = reader_next_variable(name, &length)) != NULL;) {
+        int variable = find_variable(name, length);
         if (variable >= 0) {
             const char *const *value =
                 (const void *)((const char *)values + variables[variable].offset);
-            (void)buffer_append_text(out, *value);
-            text += 1 + length;
-        } else if (*text == '$') {
-            (void)buffer_append(out, text++, 1);
+            (void)buffer_append_format(out, "%.*s%s", (int)(name - 1 - text), text, *value);
+            text = name + length;
         }
     }
+    (void)buffer_append_text(out, text);
 }

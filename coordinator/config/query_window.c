@@ -23,20 +23,18 @@ struct scan {
     bool may_be_inverted;
 };
 
-static bool is_word(const char *word, size_t length, const char *name) {
-    return strlen(name) == length && strncmp(word, name, length) == 0;
-}
-
 static enum range_use use_of_function(const struct scan *scan, const char *word, size_t length) {
-    if (is_word(word, length, "irate") || is_word(word, length, "idelta") ||
-        is_word(word, length, "last_over_time") || is_word(word, length, "absent_over_time") ||
-        is_word(word, length, "present_over_time")) {
+    if (value_is_word(word, length, "irate") || value_is_word(word, length, "idelta") ||
+        value_is_word(word, length, "last_over_time") ||
+        value_is_word(word, length, "absent_over_time") ||
+        value_is_word(word, length, "present_over_time")) {
         return RANGE_IGNORED;
     }
     /* If the check only has an upper limit, min_over_time picks the healthiest sample of the range.
      * If the check only has a lower limit, max_over_time does. */
-    bool takes_best = (is_word(word, length, "min_over_time") && scan->source->below[0] == '\0') ||
-                      (is_word(word, length, "max_over_time") && scan->source->above[0] == '\0');
+    bool takes_best =
+        (value_is_word(word, length, "min_over_time") && scan->source->below[0] == '\0') ||
+        (value_is_word(word, length, "max_over_time") && scan->source->above[0] == '\0');
     return takes_best && !scan->may_be_inverted ? RANGE_SHORTENS : RANGE_PROLONGS;
 }
 

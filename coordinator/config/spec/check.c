@@ -16,6 +16,7 @@
 #define URL_DOC "a URL with $region in it, or a mapping region: URL; http, https or tcp"
 
 static const char *const standby_words[] = {"up", "skip", NULL};
+static const char *const schemes[] = {"http", "https", "tcp", NULL}; /* as in enum check_type */
 
 #define AT(member) VALUE_AT(struct spec_check, member)
 
@@ -84,17 +85,6 @@ static bool has_url(const struct spec_check *check) {
     return has;
 }
 
-static bool find_type(const char *scheme, enum check_type *ret) {
-    static const char *const schemes[] = {"http", "https", "tcp"};
-    for (uint32_t i = 0; i < ARRAY_LENGTH(schemes); i++) {
-        if (text_equal(scheme, schemes[i])) {
-            *ret = (enum check_type)i;
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Expands, checks and stores the URL for one region. */
 static bool take_url(const struct service_reader *s, struct spec_check *check, uint32_t region,
                      const struct yaml_node *node) {
@@ -105,14 +95,14 @@ static bool take_url(const struct service_reader *s, struct spec_check *check, u
         return false;
     }
     struct url url;
-    enum check_type type;
     const char *wrong = url_parse(text, &url);
+    uint32_t type = value_find_word(schemes, url.scheme);
     if (wrong != NULL) {
         find_error(s->findings, node, "url: %.120s %s", text, wrong);
     } else if (text_equal(url.scheme, "mongodb") || text_equal(url.scheme, "mongodb+srv")) {
         find_error(s->findings, node,
                    "url: to watch a replica set, write `mongo:` beside `checks`");
-    } else if (!find_type(url.scheme, &type)) {
+    } else if (type == NONE_INDEX) {
         find_error(s->findings, node, "url: '%s' can't be probed; there are http, https and tcp",
                    url.scheme);
     } else if (spec_check_is_source(check) && (type == CHECK_TCP || strpbrk(text, "?#") != NULL ||
@@ -127,7 +117,7 @@ static bool take_url(const struct service_reader *s, struct spec_check *check, u
     } else if (has_url(check) && type != check->type) {
         find_error(s->findings, node, "url: a check needs the same scheme in all regions");
     } else {
-        check->type = type;
+        check->type = (enum check_type)type;
         (void)TEXT_COPY(check->url[region], text);
         return true;
     }
@@ -487,18 +477,16 @@ void read_checks(const struct service_reader *s, const struct yaml_node *node) {
         return;
     }
     bool critical = has_set;
-    bool vouches = has_set;
     for (const struct yaml_node *check = node->first; check != NULL; check = check->next) {
         read_check(s, check);
     }
     for (uint32_t i = 0; i < s->service->check_count; i++) {
         critical = critical || s->service->checks[i].critical;
-        vouches = vouches || spec_check_vouches(&s->service->checks[i]);
     }
     if (!critical) {
         find_error_at_key(s->findings, node,
                           "checks: no check is critical, so no region could count as down");
-    } else if (!vouches) {
+    } else if (!has_set && !spec_has_own_check(s->service)) {
         find_error_at_key(
             s->findings, node,
             "checks: a dead region has no metrics, so Prometheus and CloudWatch can't "

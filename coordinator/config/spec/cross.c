@@ -169,13 +169,8 @@ static void check_covered_names(const struct spec_reader *reader, uint32_t servi
     for (uint32_t c = 0; parent != NULL && c < s->check_count; c++) {
         for (uint32_t region = 0; region < REGION_MAX; region++) {
             struct url url;
-            if (url_parse(s->checks[c].url[region], &url) != NULL) {
-                continue;
-            }
-            size_t host = strlen(url.host);
-            size_t tail = strlen(parent);
-            if (host > tail + 1 && url.host[host - tail - 1] == '.' &&
-                text_equal(url.host + host - tail, parent)) {
+            if (url_parse(s->checks[c].url[region], &url) == NULL &&
+                name_is_within(url.host, parent) && !text_equal(url.host, parent)) {
                 find_warning(reader->findings,
                              yaml_find(reader->services[service].checks[c], "url"),
                              "check '%s' probes %.100s; if that name has no record of its own, "

@@ -20,14 +20,6 @@ struct path {
     bool has_region;     /* $region and $service are replaced in the value */
 };
 
-static bool is_one_of(const char *word, const char *const *words) {
-    while (*words != NULL && !text_equal(*words, word)) {
-        words++;
-    }
-    return *words != NULL;
-}
-#define IS_ONE_OF(word, ...) is_one_of((word), (const char *const[]){__VA_ARGS__, NULL})
-
 static bool is_message(const struct path *path) {
     return text_equal(path->section, "notify") && !IS_ONE_OF(path->key, "severity", "every");
 }

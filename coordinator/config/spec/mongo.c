@@ -190,18 +190,6 @@ void read_mongo(const struct service_reader *s, const struct yaml_node *node) {
     }
 }
 
-static void check_regions_are_judged(const struct spec_reader *reader, uint32_t service) {
-    const struct spec_service *s = &reader->spec->services[service];
-    for (uint32_t c = 0; c < s->check_count; c++) {
-        if (spec_check_vouches(&s->checks[c])) {
-            return;
-        }
-    }
-    find_warning(reader->findings, yaml_find(reader->services[service].mongo, "steer"),
-                 "steer: with `none`, the replica set doesn't show whether a region is up; give "
-                 "the service a critical http or tcp check");
-}
-
 void check_steering(const struct spec_reader *reader, uint32_t service) {
     const struct spec_mongo *mongo = &reader->spec->services[service].mongo;
     const struct yaml_node *node = reader->services[service].mongo;
@@ -209,7 +197,12 @@ void check_steering(const struct spec_reader *reader, uint32_t service) {
         return;
     }
     if (!spec_promotes(mongo)) {
-        check_regions_are_judged(reader, service);
+        if (!spec_has_own_check(&reader->spec->services[service])) {
+            find_warning(
+                reader->findings, yaml_find(node, "steer"),
+                "steer: with `none`, the replica set doesn't show whether a region is up; give "
+                "the service a critical http or tcp check");
+        }
         return;
     }
     for (uint32_t o = 0; o < service; o++) {

@@ -131,9 +131,7 @@ void reader_refuse_keys(const struct service_reader *s, const struct yaml_node *
     }
 }
 
-/* Finds the next $variable. Returns the start of its name and stores the name's length, or returns
- * NULL. */
-static const char *next_variable(const char *text, size_t *ret_length) {
+const char *reader_next_variable(const char *text, size_t *ret_length) {
     for (const char *at = strchr(text, '$'); at != NULL; at = strchr(at + 1, '$')) {
         size_t length = strspn(at + 1, LETTERS "_");
         if (length > 0) {
@@ -144,18 +142,16 @@ static const char *next_variable(const char *text, size_t *ret_length) {
     return NULL;
 }
 
-static bool is_word(const char *name, size_t length, const char *word) {
-    return strlen(word) == length && strncmp(name, word, length) == 0;
-}
-
 const char *reader_template(const struct service_reader *s, const struct yaml_node *node,
                             const char *what) {
     const char *text = reader_text(s, node, what);
     size_t length = 0;
-    for (const char *name = text; name != NULL && (name = next_variable(name, &length)) != NULL;) {
-        bool is_of_moves = is_word(name, length, "from") || is_word(name, length, "to") ||
-                           is_word(name, length, "epoch") || is_word(name, length, "eid");
-        if (!is_word(name, length, "region") && !is_word(name, length, "service")) {
+    for (const char *name = text;
+         name != NULL && (name = reader_next_variable(name, &length)) != NULL;) {
+        bool is_of_moves =
+            value_is_word(name, length, "from") || value_is_word(name, length, "to") ||
+            value_is_word(name, length, "epoch") || value_is_word(name, length, "eid");
+        if (!value_is_word(name, length, "region") && !value_is_word(name, length, "service")) {
             find_error(s->findings, node, "%s: $%.*s %s; there are $region and $service", what,
                        (int)(length > 64 ? 64 : length), name,
                        is_of_moves ? "means nothing here" : "isn't a variable");
@@ -169,7 +165,7 @@ const char *reader_plain_text(const struct service_reader *s, const struct yaml_
                               const char *what) {
     const char *text = reader_text(s, node, what);
     size_t length = 0;
-    const char *name = text == NULL ? NULL : next_variable(text, &length);
+    const char *name = text == NULL ? NULL : reader_next_variable(text, &length);
     if (name != NULL) {
         find_error(s->findings, node, "%s: variables don't work here ($%.*s)", what,
                    (int)(length > 64 ? 64 : length), name);
@@ -181,8 +177,9 @@ bool reader_expand(const char *text, const char *region, const char *service, ch
                    size_t to_size) {
     size_t length = 0;
     to[0] = '\0';
-    for (const char *name; (name = next_variable(text, &length)) != NULL; text = name + length) {
-        const char *value = is_word(name, length, "region") ? region : service;
+    for (const char *name; (name = reader_next_variable(text, &length)) != NULL;
+         text = name + length) {
+        const char *value = value_is_word(name, length, "region") ? region : service;
         if (!text_append(to, to_size, "%.*s%s", (int)(name - 1 - text), text, value)) {
             return false;
         }

@@ -99,6 +99,9 @@ bool reader_expect_mapping(struct spec_findings *findings, const struct yaml_nod
 void reader_refuse_keys(const struct service_reader *s, const struct yaml_node *mapping,
                         const char *const *keys, const char *why);
 
+/* Finds the next $variable. Returns the start of its name and stores the name's length, or returns
+ * NULL. */
+const char *reader_next_variable(const char *text, size_t *ret_length);
 /* Replaces $region and $service. Returns false if the result doesn't fit. The text must have no
  * other variables: reader_template checks that. */
 bool reader_expand(const char *text, const char *region, const char *service, char *to,

@@ -221,14 +221,12 @@ static void add_value(struct record_reader *r, uint32_t region, const struct yam
 }
 
 static void read_values(struct record_reader *r, uint32_t region, const struct yaml_node *node) {
-    if (node->kind != YAML_SEQUENCE) {
-        add_value(r, region, node);
+    if (node->kind == YAML_SEQUENCE && node->first == NULL) {
+        find_error(r->s->findings, node, "values: at least one");
         return;
     }
-    if (node->first == NULL) {
-        find_error(r->s->findings, node, "values: at least one");
-    }
-    for (const struct yaml_node *item = node->first; item != NULL; item = item->next) {
+    for (const struct yaml_node *item = yaml_first_item(node); item != NULL;
+         item = yaml_next_item(node, item)) {
         add_value(r, region, item);
     }
 }

@@ -55,6 +55,19 @@ const char *value_describe(const struct value_row *row, char text[VALUE_MESSAGE_
     }
 }
 
+uint32_t value_find_word(const char *const *words, const char *text) {
+    for (uint32_t i = 0; words[i] != NULL; i++) {
+        if (text_equal(words[i], text)) {
+            return i;
+        }
+    }
+    return NONE_INDEX;
+}
+
+bool value_is_word(const char *text, size_t length, const char *word) {
+    return strlen(word) == length && strncmp(text, word, length) == 0;
+}
+
 bool value_parse_digits(const char *text, size_t length, uint64_t low, uint64_t high,
                         uint64_t *ret) {
     char digits[VALUE_DIGITS_MAX + 1] = "";

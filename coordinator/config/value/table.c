@@ -53,7 +53,6 @@ static void set_defaults(const struct value_table *table, void *into) {
             char message[VALUE_MESSAGE_SIZE];
             const char *wrong = value_parse(row, row->standard, into, message);
             assert(wrong == NULL);
-            (void)wrong;
         }
     }
 }

@@ -103,6 +103,13 @@ bool value_read_name(const struct yaml_node *entry, const char *what, char name[
 /* Returns whether a key's value is a reference to a secret, and adds a finding if it isn't. */
 bool value_check_secret(const struct yaml_node *node, struct spec_findings *findings);
 
+/* Returns the index of the text among `words`, which end with NULL, or else NONE_INDEX. */
+uint32_t value_find_word(const char *const *words, const char *text);
+#define IS_ONE_OF(text, ...)                                                                       \
+    (value_find_word((const char *const[]){__VA_ARGS__, NULL}, text) != NONE_INDEX)
+/* Whether the first `length` bytes of the text are exactly the word. */
+bool value_is_word(const char *text, size_t length, const char *word);
+
 /* Parses one value. Returns NULL, or `message` with what is wrong. */
 #define VALUE_MESSAGE_SIZE 256
 const char *value_parse(const struct value_row *row, const char *text, void *into,
