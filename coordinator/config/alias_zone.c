@@ -12,73 +12,53 @@ static const struct {
     const char *region;
     const char *load_balancer; /* application and classic: NAME.REGION.elb.amazonaws.com */
     const char *network;       /* NAME.elb.REGION.amazonaws.com */
+    /* API Gateway: NAME.execute-api.REGION.amazonaws.com. NULL except in the larger regions. */
+    const char *gateway;
 } region_table[] = {
-    {"us-east-1", "Z35SXDOTRQ7X7K", "Z26RNL4JYFTOTI"},
-    {"us-east-2", "Z3AADJGX6KTTL2", "ZLMOA37VPKANP"},
-    {"us-west-1", "Z368ELLRRE2KJ0", "Z24FKFUX50B4VW"},
-    {"us-west-2", "Z1H1FL5HABSF5", "Z18D5FSROUN65G"},
-    {"ca-central-1", "ZQSVJUPU6J1EY", "Z2EPGBW3API2WT"},
-    {"ca-west-1", "Z06473681N0SF6OS049SD", "Z02754302KBB00W2LKWZ9"},
-    {"mx-central-1", "Z023552324OKD1BB28BH5", "Z02031231H3ID6HYJ9A7U"},
-    {"sa-east-1", "Z2P70J7HTTTPLU", "ZTK26PT1VY4CU"},
-    {"eu-central-1", "Z215JYRZR1TBD5", "Z3F0SRJ5LGBH90"},
-    {"eu-central-2", "Z06391101F2ZOEP8P5EB3", "Z02239872DOALSIDCX66S"},
-    {"eu-west-1", "Z32O12XQLNTSW2", "Z2IFOLAFXWLO4F"},
-    {"eu-west-2", "ZHURV8PSTC4K8", "ZD4D7Y8KGAS4G"},
-    {"eu-west-3", "Z3Q77PNBQS71R4", "Z1CMS0P5QUZ6D5"},
-    {"eu-north-1", "Z23TAZ6LKFMNIO", "Z1UDT6IFJ4EJM"},
-    {"eu-south-1", "Z3ULH7SSC9OV64", "Z23146JA1KNAFP"},
-    {"eu-south-2", "Z0956581394HF5D5LXGAP", "Z1011216NVTVYADP1SSV"},
-    {"il-central-1", "Z09170902867EHPV2DABU", "Z0313266YDI6ZRHTGQY4"},
-    {"me-central-1", "Z08230872XQRWHG2XF6I", "Z00282643NTTLPANJJG2P"},
-    {"me-south-1", "ZS929ML54UICD", "Z3QSRYVP46NYYV"},
-    {"af-south-1", "Z268VQBMOI5EKX", "Z203XCE67M25HM"},
-    {"ap-east-1", "Z3DQVH9N71FHZ0", "Z12Y7K3UBGUAD1"},
-    {"ap-east-2", "Z02789141MW7T1WBU19PO", "Z09176273OC2HWIAUNYW"},
-    {"ap-south-1", "ZP97RAFLXTNZK", "ZVDDRBQ08TROA"},
-    {"ap-south-2", "Z0173938T07WNTVAEPZN", "Z0711778386UTO08407HT"},
-    {"ap-southeast-1", "Z1LMS91P8CMLE5", "ZKVM4W9LS7TM"},
-    {"ap-southeast-2", "Z1GM3OXH4ZPM65", "ZCT6FZBF4DROD"},
-    {"ap-southeast-3", "Z08888821HLRG5A9ZRTER", "Z01971771FYVNCOVWJU1G"},
-    {"ap-southeast-4", "Z09517862IB2WZLPXG76F", "Z01156963G8MIIL7X90IV"},
-    {"ap-southeast-5", "Z06010284QMVVW7WO5J", "Z026317210H9ACVTRO6FB"},
-    {"ap-southeast-6", "Z023301818UFJ50CIO0MV", "Z01392953RKV2Q3RBP0KU"},
-    {"ap-southeast-7", "Z0390008CMBRTHFGWBCB", "Z054363131YWATEMWRG5L"},
-    {"ap-northeast-1", "Z14GRHDCWA56QT", "Z31USIVHYNEOWT"},
-    {"ap-northeast-2", "ZWKZPGTI48KDX", "ZIBE1TIR4HY56"},
-    {"ap-northeast-3", "Z5LXEXXYW11ES", "Z1GWIQ4HH19I5X"},
-    {"us-gov-east-1", "Z166TLBEWOO7G0", "Z1ZSMQQ6Q24QQ8"},
-    {"us-gov-west-1", "Z33AYJ8TM3BH4J", "ZMG1MZ2THAWF1"},
-    {"cn-north-1", "Z1GDH35T77C1KE", "Z3QFB96KMJ7ED6"},
-    {"cn-northwest-1", "ZM7IZAIOVVDZF", "ZQEIKTCZ8352D"},
-};
-
-struct suffix_zone {
-    const char *suffix, *zone_id;
-};
-
-/* The hosted zone IDs of API Gateway's regional endpoints. Only the larger regions are listed. */
-static const struct suffix_zone gateway_table[] = {
-    {".execute-api.us-east-1.amazonaws.com", "Z1UJRXOUMOOFQ8"},
-    {".execute-api.us-east-2.amazonaws.com", "ZOJJZC49E0EPZ"},
-    {".execute-api.us-west-1.amazonaws.com", "Z2MUQ32089INYE"},
-    {".execute-api.us-west-2.amazonaws.com", "Z2OJLYMUO9EFXC"},
-    {".execute-api.ca-central-1.amazonaws.com", "Z19DQILCV0OWEC"},
-    {".execute-api.sa-east-1.amazonaws.com", "ZCMLWB8V5SYIT"},
-    {".execute-api.eu-central-1.amazonaws.com", "Z1U9ULNL0V5AJ3"},
-    {".execute-api.eu-west-1.amazonaws.com", "ZLY8HYME6SFDD"},
-    {".execute-api.eu-west-2.amazonaws.com", "ZJ5UAJN8Y3Z2Q"},
-    {".execute-api.eu-west-3.amazonaws.com", "Z3KY65QIEKYHQQ"},
-    {".execute-api.eu-north-1.amazonaws.com", "Z3UWIKFBOOGXPP"},
-    {".execute-api.ap-south-1.amazonaws.com", "Z3VO1THU9YC4UR"},
-    {".execute-api.ap-southeast-1.amazonaws.com", "ZL327KTPIQFUL"},
-    {".execute-api.ap-southeast-2.amazonaws.com", "Z2RPCDW04V8134"},
-    {".execute-api.ap-northeast-1.amazonaws.com", "Z1YSHQZHG15GKL"},
-    {".execute-api.ap-northeast-2.amazonaws.com", "Z20JF4UZKIW1U8"},
+    {"us-east-1", "Z35SXDOTRQ7X7K", "Z26RNL4JYFTOTI", "Z1UJRXOUMOOFQ8"},
+    {"us-east-2", "Z3AADJGX6KTTL2", "ZLMOA37VPKANP", "ZOJJZC49E0EPZ"},
+    {"us-west-1", "Z368ELLRRE2KJ0", "Z24FKFUX50B4VW", "Z2MUQ32089INYE"},
+    {"us-west-2", "Z1H1FL5HABSF5", "Z18D5FSROUN65G", "Z2OJLYMUO9EFXC"},
+    {"ca-central-1", "ZQSVJUPU6J1EY", "Z2EPGBW3API2WT", "Z19DQILCV0OWEC"},
+    {"ca-west-1", "Z06473681N0SF6OS049SD", "Z02754302KBB00W2LKWZ9", NULL},
+    {"mx-central-1", "Z023552324OKD1BB28BH5", "Z02031231H3ID6HYJ9A7U", NULL},
+    {"sa-east-1", "Z2P70J7HTTTPLU", "ZTK26PT1VY4CU", "ZCMLWB8V5SYIT"},
+    {"eu-central-1", "Z215JYRZR1TBD5", "Z3F0SRJ5LGBH90", "Z1U9ULNL0V5AJ3"},
+    {"eu-central-2", "Z06391101F2ZOEP8P5EB3", "Z02239872DOALSIDCX66S", NULL},
+    {"eu-west-1", "Z32O12XQLNTSW2", "Z2IFOLAFXWLO4F", "ZLY8HYME6SFDD"},
+    {"eu-west-2", "ZHURV8PSTC4K8", "ZD4D7Y8KGAS4G", "ZJ5UAJN8Y3Z2Q"},
+    {"eu-west-3", "Z3Q77PNBQS71R4", "Z1CMS0P5QUZ6D5", "Z3KY65QIEKYHQQ"},
+    {"eu-north-1", "Z23TAZ6LKFMNIO", "Z1UDT6IFJ4EJM", "Z3UWIKFBOOGXPP"},
+    {"eu-south-1", "Z3ULH7SSC9OV64", "Z23146JA1KNAFP", NULL},
+    {"eu-south-2", "Z0956581394HF5D5LXGAP", "Z1011216NVTVYADP1SSV", NULL},
+    {"il-central-1", "Z09170902867EHPV2DABU", "Z0313266YDI6ZRHTGQY4", NULL},
+    {"me-central-1", "Z08230872XQRWHG2XF6I", "Z00282643NTTLPANJJG2P", NULL},
+    {"me-south-1", "ZS929ML54UICD", "Z3QSRYVP46NYYV", NULL},
+    {"af-south-1", "Z268VQBMOI5EKX", "Z203XCE67M25HM", NULL},
+    {"ap-east-1", "Z3DQVH9N71FHZ0", "Z12Y7K3UBGUAD1", NULL},
+    {"ap-east-2", "Z02789141MW7T1WBU19PO", "Z09176273OC2HWIAUNYW", NULL},
+    {"ap-south-1", "ZP97RAFLXTNZK", "ZVDDRBQ08TROA", "Z3VO1THU9YC4UR"},
+    {"ap-south-2", "Z0173938T07WNTVAEPZN", "Z0711778386UTO08407HT", NULL},
+    {"ap-southeast-1", "Z1LMS91P8CMLE5", "ZKVM4W9LS7TM", "ZL327KTPIQFUL"},
+    {"ap-southeast-2", "Z1GM3OXH4ZPM65", "ZCT6FZBF4DROD", "Z2RPCDW04V8134"},
+    {"ap-southeast-3", "Z08888821HLRG5A9ZRTER", "Z01971771FYVNCOVWJU1G", NULL},
+    {"ap-southeast-4", "Z09517862IB2WZLPXG76F", "Z01156963G8MIIL7X90IV", NULL},
+    {"ap-southeast-5", "Z06010284QMVVW7WO5J", "Z026317210H9ACVTRO6FB", NULL},
+    {"ap-southeast-6", "Z023301818UFJ50CIO0MV", "Z01392953RKV2Q3RBP0KU", NULL},
+    {"ap-southeast-7", "Z0390008CMBRTHFGWBCB", "Z054363131YWATEMWRG5L", NULL},
+    {"ap-northeast-1", "Z14GRHDCWA56QT", "Z31USIVHYNEOWT", "Z1YSHQZHG15GKL"},
+    {"ap-northeast-2", "ZWKZPGTI48KDX", "ZIBE1TIR4HY56", "Z20JF4UZKIW1U8"},
+    {"ap-northeast-3", "Z5LXEXXYW11ES", "Z1GWIQ4HH19I5X", NULL},
+    {"us-gov-east-1", "Z166TLBEWOO7G0", "Z1ZSMQQ6Q24QQ8", NULL},
+    {"us-gov-west-1", "Z33AYJ8TM3BH4J", "ZMG1MZ2THAWF1", NULL},
+    {"cn-north-1", "Z1GDH35T77C1KE", "Z3QFB96KMJ7ED6", NULL},
+    {"cn-northwest-1", "ZM7IZAIOVVDZF", "ZQEIKTCZ8352D", NULL},
 };
 
 /* The hosted zone IDs of CloudFront and Global Accelerator, which don't depend on a region. */
-static const struct suffix_zone global_table[] = {
+static const struct {
+    const char *suffix, *zone_id;
+} global_table[] = {
     {".cloudfront.net", "Z2FDTNDATAQYW2"},
     {".cloudfront.cn", "Z3RFFRIM2A3IF5"},
     {".awsglobalaccelerator.com", "Z2BJ6XQ5FK7U4H"},
@@ -116,9 +96,12 @@ const char *alias_zone_find(const char *dns_name) {
 }
 
 const char *alias_zone_expected(const char *name) {
-    for (size_t i = 0; i < ARRAY_LENGTH(gateway_table); i++) {
-        if (lies_under(name, strlen(name), gateway_table[i].suffix)) {
-            return gateway_table[i].zone_id;
+    for (size_t i = 0; i < ARRAY_LENGTH(region_table); i++) {
+        char suffix[64];
+        (void)snprintf(suffix, sizeof suffix, ".execute-api.%s.amazonaws.com",
+                       region_table[i].region);
+        if (lies_under(name, strlen(name), suffix)) {
+            return region_table[i].gateway;
         }
     }
     return alias_zone_find(name);
@@ -127,11 +110,10 @@ const char *alias_zone_expected(const char *name) {
 bool alias_zone_is_known(const char *zone_id) {
     bool is_known = false;
     for (size_t i = 0; i < ARRAY_LENGTH(region_table); i++) {
-        is_known |= text_equal(zone_id, region_table[i].load_balancer) ||
-                    text_equal(zone_id, region_table[i].network);
-    }
-    for (size_t i = 0; i < ARRAY_LENGTH(gateway_table); i++) {
-        is_known |= text_equal(zone_id, gateway_table[i].zone_id);
+        is_known |=
+            text_equal(zone_id, region_table[i].load_balancer) ||
+            text_equal(zone_id, region_table[i].network) ||
+            (region_table[i].gateway != NULL && text_equal(zone_id, region_table[i].gateway));
     }
     for (size_t i = 0; i < ARRAY_LENGTH(global_table); i++) {
         is_known |= text_equal(zone_id, global_table[i].zone_id);
