@@ -381,6 +381,10 @@ void read_receivers(const struct yaml_node *node, struct notify *notify,
     }
 }
 
+#define X(name, doc) "$" #name " "
+static const char variable_names[] = NOTIFY_VARIABLES(X);
+#undef X
+
 void read_service_notify(const char *service, const struct yaml_node *node, struct notify *notify,
                          struct spec_findings *findings) {
     if (notify->service_count == SERVICE_MAX) {
@@ -395,13 +399,8 @@ void read_service_notify(const char *service, const struct yaml_node *node, stru
         size_t length = 0;
         const char *unknown = notify_unknown_variable(text->text, &length);
         if (unknown != NULL) {
-            find_error(findings, text,
-                       "%.64s: $%.*s isn't a variable; there are "
-#define X(name, doc) "$" #name " "
-                       NOTIFY_VARIABLES(X)
-#undef X
-                           "here",
-                       text->key->text, shown(length), unknown);
+            find_error(findings, text, "%.64s: $%.*s isn't a variable; there are %shere",
+                       text->key->text, shown(length), unknown, variable_names);
         }
     }
 }

@@ -13,37 +13,19 @@
 #define KEY_PATH_SIZE 128
 #define SIBLING_MAX 64
 
-static void add(struct spec_findings *findings, enum finding_severity severity,
-                const struct yaml_node *at, const char *format, va_list arguments) {
+void find_at(struct spec_findings *findings, enum finding_severity severity,
+             const struct yaml_node *node, const char *format, ...) {
     char message[FINDING_MESSAGE_SIZE];
+    va_list arguments;
+    va_start(arguments, format);
     (void)vsnprintf(message, sizeof message, format, arguments);
-    findings_add(findings, severity, at == NULL ? 0 : at->line, at == NULL ? 0 : at->column, "%s",
-                 message);
+    va_end(arguments);
+    findings_add(findings, severity, node == NULL ? 0 : node->line, node == NULL ? 0 : node->column,
+                 "%s", message);
 }
 
-void find_error(struct spec_findings *findings, const struct yaml_node *node, const char *format,
-                ...) {
-    va_list arguments;
-    va_start(arguments, format);
-    add(findings, FINDING_ERROR, node, format, arguments);
-    va_end(arguments);
-}
-
-void find_error_at_key(struct spec_findings *findings, const struct yaml_node *node,
-                       const char *format, ...) {
-    va_list arguments;
-    va_start(arguments, format);
-    add(findings, FINDING_ERROR, node != NULL && node->key != NULL ? node->key : node, format,
-        arguments);
-    va_end(arguments);
-}
-
-void find_warning(struct spec_findings *findings, const struct yaml_node *node, const char *format,
-                  ...) {
-    va_list arguments;
-    va_start(arguments, format);
-    add(findings, FINDING_WARNING, node, format, arguments);
-    va_end(arguments);
+const struct yaml_node *key_or_node(const struct yaml_node *node) {
+    return node != NULL && node->key != NULL ? node->key : node;
 }
 
 static void set_defaults(const struct value_table *table, void *into) {

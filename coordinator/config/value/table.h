@@ -137,14 +137,15 @@ void value_table_print_schema(const struct value_table *table, struct buffer *ou
  * text. */
 bool value_parse_address(const char *text, struct config_address *ret);
 
-/* Add a finding. find_error_at_key points at the node's key if it has one, which suits a missing or
- * superfluous entry. The other two functions point at the value. A `node` of NULL means the file as
- * a whole. */
-void find_error_at_key(struct spec_findings *findings, const struct yaml_node *node,
-                       const char *format, ...) __attribute__((format(printf, 3, 4)));
-void find_error(struct spec_findings *findings, const struct yaml_node *node, const char *format,
-                ...) __attribute__((format(printf, 3, 4)));
-void find_warning(struct spec_findings *findings, const struct yaml_node *node, const char *format,
-                  ...) __attribute__((format(printf, 3, 4)));
+/* Adds a finding at the node. A `node` of NULL means the file as a whole. */
+void find_at(struct spec_findings *findings, enum finding_severity severity,
+             const struct yaml_node *node, const char *format, ...)
+    __attribute__((format(printf, 4, 5)));
+#define find_error(findings, node, ...) find_at(findings, FINDING_ERROR, node, __VA_ARGS__)
+#define find_warning(findings, node, ...) find_at(findings, FINDING_WARNING, node, __VA_ARGS__)
+
+/* Points at the node's key if it has one, which suits a missing or superfluous entry. */
+#define find_error_at_key(findings, node, ...) find_error(findings, key_or_node(node), __VA_ARGS__)
+const struct yaml_node *key_or_node(const struct yaml_node *node);
 
 #endif
