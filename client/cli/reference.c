@@ -1,6 +1,5 @@
 /* The manual, from the tables of commands and options. */
 #include <stdio.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "config/config.h"

@@ -10,7 +10,6 @@
 #include "commands.h"
 #include "config/control.h"
 #include "core/limits.h"
-#include "views/views.h"
 
 #define LOOK_EVERY_S 1
 /* Within this time, a new node links to all others and reaches its control hosts. */

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "base/text.h"
 #include "commands.h"
 
 /* If the end of the override would let services move, lists them and asks for confirmation. */

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "config/spec.h"
 #include "views/columns.h"
 #include "commands.h"
 #include "driver/needs.h"

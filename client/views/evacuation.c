@@ -1,6 +1,4 @@
 /* A region's services on their way out (evacuation.h). */
-#include <string.h>
-
 #include "base/text.h"
 #include "views.h"
 

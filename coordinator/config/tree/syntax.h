@@ -4,7 +4,6 @@
 #ifndef CONFIG_TREE_SYNTAX_H
 #define CONFIG_TREE_SYNTAX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

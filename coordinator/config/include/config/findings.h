@@ -3,7 +3,6 @@
 #ifndef CONFIG_FINDINGS_H
 #define CONFIG_FINDINGS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buffer.h"

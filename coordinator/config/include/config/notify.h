@@ -4,7 +4,6 @@
 #ifndef CONFIG_NOTIFY_H
 #define CONFIG_NOTIFY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
