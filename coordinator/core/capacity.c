@@ -11,7 +11,6 @@
 #include "core/move.h"
 #include "core/policy.h"
 #include "core/restart_strategy.h"
-#include "old_moves.h"
 #include "core/level4_moves.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {

@@ -3,7 +3,6 @@
 #include "program_errands.h"
 
 #include "base/text.h"
-#include "executor/runs.h"
 #include "program/program.h"
 
 /* A node starts a program only within this time after the leader started the program's step. If the

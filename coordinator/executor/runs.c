@@ -10,7 +10,6 @@
 #include "base/text.h"
 #include "core/before_switch.h"
 #include "core/pending.h"
-#include "core/run_nodes.h"
 #include "run_work.h"
 
 #define LOOK_EVERY_MS 1000

@@ -7,7 +7,6 @@
 #include <stdio.h>
 
 #include "explain/reach.h"
-#include "base/text.h"
 #include "core/early_raise.h"
 
 /* How important it is that the leader reaches something. RANK_NEEDED is for what every move needs:

@@ -1,6 +1,5 @@
 /* `noctuactl alarm test`, for one node. Each node has its own receivers and its own network, so the
  * request is passed to the node that it names. Like any alarm, the test needs no quorum. */
-#include "base/text.h"
 #include "explain/words.h"
 #include "server_private.h"
 

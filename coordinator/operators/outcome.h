@@ -3,7 +3,6 @@
 #define OPERATORS_OUTCOME_H
 
 #include <stddef.h>
-#include <stdint.h>
 
 #include "base/advice.h"
 #include "core/command.h"

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 
 #include "base/advice.h"
-#include "base/text.h"
 #include "explain/words.h"
 #include "server_private.h"
 

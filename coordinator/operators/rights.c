@@ -3,7 +3,6 @@
  * state_apply checks the role again. */
 #include <stdio.h>
 
-#include "base/text.h"
 #include "explain/words.h"
 #include "server_private.h"
 

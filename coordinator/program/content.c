@@ -11,8 +11,6 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-#include "base/text.h"
-
 bool path_is_on_noexec_mount(const char *path) {
     struct statvfs mount;
     return statvfs(path, &mount) == 0 && (mount.f_flag & ST_NOEXEC) != 0;

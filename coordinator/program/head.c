@@ -8,7 +8,6 @@
 #include <assert.h>
 #include <elf.h>
 #include <link.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/shell_words.h"
