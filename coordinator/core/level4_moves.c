@@ -186,8 +186,11 @@ bool level4_may_turn_to(const struct state *state, uint32_t service, uint32_t re
            votes_say_alive(state, service, region);
 }
 
-uint32_t level4_list_turns(const struct state *state, uint32_t service,
-                           uint32_t regions[REGION_MAX]) {
+/* Lists the regions to which the open move could now be undone or redirected (level4_may_turn_to),
+ * and returns their number. Regions that are voted alive and have the standing (recent health)
+ * "well" come first. */
+static uint32_t level4_list_turns(const struct state *state, uint32_t service,
+                                  uint32_t regions[REGION_MAX]) {
     const struct spec_service *spec = &state->spec.services[service];
     uint32_t count = 0;
     uint32_t well_count = 0;

@@ -17,7 +17,11 @@ static bool new_steps_are_held(const struct state *state, const struct service *
            (paused && (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0);
 }
 
-bool attempt_is_held(const struct state *state, uint32_t service, const struct step *step) {
+/* Whether the step must wait before it sends its next request, for example because the move's
+ * destination is down (see move_hold_of in core/move.h). Only a step `dns` can be made to wait
+ * here, because each of its requests may send users to the destination. The steps of the cut-over
+ * test the same condition only once, before they start. */
+static bool attempt_is_held(const struct state *state, uint32_t service, const struct step *step) {
     return step_kinds[step->kind].move_stage == MOVE_REDIRECTS &&
            !move_may_take_step(state, service, step->kind);
 }

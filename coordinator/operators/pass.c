@@ -62,7 +62,8 @@ static enum error_code send_request(const struct operator_request *request, uint
     return code;
 }
 
-bool pass_to(struct operator_request *request, uint64_t node_id) {
+/* Like pass_on, for any node. */
+static bool pass_to(struct operator_request *request, uint64_t node_id) {
     struct operator_server *server = request->server;
     if (server->calls.pass == NULL) {
         return false;

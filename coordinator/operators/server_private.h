@@ -152,10 +152,9 @@ void request_end(struct operator_request *request);
 void request_abandon(struct operator_request *request);
 
 /* pass.c */
-/* These pass the request on, to the leader or to the given node. They return false if that isn't
- * possible, and leave the answer to the caller. request->pass_error may have the reason. */
+/* Passes the request on to the leader. Returns false if that isn't possible, and leaves the
+ * answer to the caller. request->pass_error may have the reason. */
 bool pass_on(struct operator_request *request, const struct facts *facts);
-bool pass_to(struct operator_request *request, uint64_t node_id);
 /* For a request that only the node `name` can answer. Returns true if that is this node. Otherwise
  * passes the request to that node, directly or through the leader, or refuses it. */
 bool pass_is_for_here(struct operator_request *request, const struct facts *facts,

@@ -105,7 +105,41 @@ static void reindex_opinions(struct state *state, const struct node *old, uint32
     }
 }
 
-static void forget_opinions(struct apply *a, uint32_t node);
+static bool opinion_value_is_alive(enum opinion_value value) {
+    return value == OPINION_UP || value == OPINION_DEGRADED;
+}
+
+/* Stores a node's new opinion of a region.
+ *
+ * last_alive_index is the index of the last log entry at which the node still saw the region alive.
+ * It is later compared with a SUSPECT entry's index, to find out whether the node has seen the
+ * region alive since the suspicion began. An entry that changes the opinion from alive to down also
+ * sets last_alive_index, because the node saw the region alive until that entry. */
+static void set_opinion(struct apply *a, struct opinion *opinion, enum opinion_value value) {
+    if (opinion_value_is_alive(opinion->value) || opinion_value_is_alive(value)) {
+        opinion->last_alive_index = a->index;
+    }
+    opinion->value = value;
+}
+
+static void set_errors(struct apply *a, struct opinion *opinion, enum opinion_errors errors,
+                       bool is_better) {
+    if (errors != opinion->errors) {
+        opinion->too_many_index = errors == ERRORS_TOO_MANY ? a->index : 0;
+    }
+    opinion->errors = errors;
+    opinion->is_better = is_better;
+}
+
+static void forget_opinions(struct apply *a, uint32_t node) {
+    assert(node < NODE_MAX);
+    for (uint32_t s = 0; s < a->state->spec.service_count; s++) {
+        for (uint32_t r = 0; r < a->state->spec.region_count; r++) {
+            set_opinion(a, &a->state->services[s].opinions[r][node], OPINION_UNKNOWN);
+            set_errors(a, &a->state->services[s].opinions[r][node], ERRORS_FEW, false);
+        }
+    }
+}
 
 /* Discards the opinions that a node gave for its old region, and records the correction. */
 static void correct_region(struct apply *a, uint32_t node, const char *old_region) {
@@ -221,42 +255,6 @@ enum core_error apply_feature(struct apply *a) {
     a->state->feature_level = level;
     event_add(a, EVENT_FEATURE)->value = level;
     return CORE_OK;
-}
-
-static bool opinion_value_is_alive(enum opinion_value value) {
-    return value == OPINION_UP || value == OPINION_DEGRADED;
-}
-
-/* Stores a node's new opinion of a region.
- *
- * last_alive_index is the index of the last log entry at which the node still saw the region alive.
- * It is later compared with a SUSPECT entry's index, to find out whether the node has seen the
- * region alive since the suspicion began. An entry that changes the opinion from alive to down also
- * sets last_alive_index, because the node saw the region alive until that entry. */
-static void set_opinion(struct apply *a, struct opinion *opinion, enum opinion_value value) {
-    if (opinion_value_is_alive(opinion->value) || opinion_value_is_alive(value)) {
-        opinion->last_alive_index = a->index;
-    }
-    opinion->value = value;
-}
-
-static void set_errors(struct apply *a, struct opinion *opinion, enum opinion_errors errors,
-                       bool is_better) {
-    if (errors != opinion->errors) {
-        opinion->too_many_index = errors == ERRORS_TOO_MANY ? a->index : 0;
-    }
-    opinion->errors = errors;
-    opinion->is_better = is_better;
-}
-
-static void forget_opinions(struct apply *a, uint32_t node) {
-    assert(node < NODE_MAX);
-    for (uint32_t s = 0; s < a->state->spec.service_count; s++) {
-        for (uint32_t r = 0; r < a->state->spec.region_count; r++) {
-            set_opinion(a, &a->state->services[s].opinions[r][node], OPINION_UNKNOWN);
-            set_errors(a, &a->state->services[s].opinions[r][node], ERRORS_FEW, false);
-        }
-    }
 }
 
 /* Closes each confirm window that the votes no longer support. There are two cases:

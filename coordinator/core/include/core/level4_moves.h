@@ -29,11 +29,6 @@ bool level4_may_be_given_up(const struct service *service);
 /* Whether the open move is due to be undone or redirected, with `region` as a possible new
  * destination. */
 bool level4_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
-/* Lists the regions to which the open move could now be undone or redirected (level4_may_turn_to),
- * and returns their number. Regions that are voted alive and have the standing (recent health)
- * "well" come first. */
-uint32_t level4_list_turns(const struct state *state, uint32_t service,
-                           uint32_t regions[REGION_MAX]);
 /* Chooses the new destination for a move that is to be undone or redirected. Returns the first
  * region from level4_list_turns that passes all gates except perhaps `mode`. If there is none,
  * returns the first region of that list, or NONE_INDEX if the list is empty. */

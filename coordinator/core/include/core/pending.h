@@ -34,12 +34,6 @@ struct effect {
 void state_pending(const struct state *state,
                    void (*on_effect)(void *context, const struct effect *), void *context);
 
-/* Whether the step must wait before it sends its next request, for example because the move's
- * destination is down (see move_hold_of in core/move.h). Only a step `dns` can be made to wait
- * here, because each of its requests may send users to the destination. The steps of the cut-over
- * test the same condition only once, before they start. */
-bool attempt_is_held(const struct state *state, uint32_t service, const struct step *step);
-
 enum target_sync { TARGET_PENDING, TARGET_INSYNC, TARGET_NO_SUCH_CHANGE, TARGET_NOT_ASKED };
 
 /* What the executor has read at a step's target. */
