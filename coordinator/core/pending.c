@@ -94,6 +94,15 @@ void step_eid(const struct state *state, uint32_t service, uint32_t step, char e
     }
 }
 
+struct step_fences step_fences_of(const struct state *state, uint32_t service, uint32_t step) {
+    struct step_fences fences;
+    char eid[EID_SIZE];
+    step_eid(state, service, step, eid);
+    fence_format(fences.own, state->cluster, eid);
+    fence_format_void(fences.burnt, state->cluster, eid);
+    return fences;
+}
+
 /* Returns the debt with this eid, or NULL if it has been settled meanwhile. */
 static const struct debt *find_debt(const struct service *service, const char *eid) {
     for (uint32_t i = 0; i < service->debt_count; i++) {
@@ -218,41 +227,32 @@ static enum step_action action_after_force(const struct execution *execution,
 }
 
 /* Whether a later operation of the same service has written the fence, which was read at a step's
- * target. `eid` is the step's ID, and names its service and epoch.
+ * target. The step's ID (eid) names its service and epoch.
  *
  * If so, none of the step's requests can succeed any more. They expect an older fence, and a target
  * never goes back to an older fence. */
-static bool is_overtaken(const struct state *state, const char *fence, const char *eid) {
+bool step_is_overtaken(const struct state *state, uint32_t service, uint32_t step,
+                       const char *fence) {
     struct fence there;
     struct fence own;
+    char eid[EID_SIZE];
+    step_eid(state, service, step, eid);
     return eid_parse(eid, &own) && fence_parse(fence, state->cluster, &there) &&
            text_equal(there.service, own.service) &&
            fence_is_after(&there, own.incarnation, own.epoch);
 }
 
-bool step_is_overtaken(const struct state *state, uint32_t service, uint32_t step,
-                       const char *fence) {
-    char eid[EID_SIZE];
-    step_eid(state, service, step, eid);
-    return is_overtaken(state, fence, eid);
-}
-
 bool step_fence_is_overwritten(const struct state *state, uint32_t service, uint32_t step,
                                const char *fence) {
     const struct step *at = &state->services[service].execution.steps[step];
-    char eid[EID_SIZE];
-    char wanted[FENCE_SIZE];
-    char burnt[FENCE_SIZE];
+    const struct step_fences fences = step_fences_of(state, service, step);
     struct fence there;
-    step_eid(state, service, step, eid);
-    fence_format(wanted, state->cluster, eid);
-    fence_format_void(burnt, state->cluster, eid);
     if (step_is(at->kind, CLASS_BURN)) {
         return !fence_parse(fence, state->cluster, &there) ||
                !text_equal(there.service, state->services[service].name);
     }
-    bool ours = at->kind != STEP_UNMARK && text_equal(fence, wanted);
-    return at->attempts > 0 && !ours && !text_equal(fence, burnt) &&
+    bool ours = at->kind != STEP_UNMARK && text_equal(fence, fences.own);
+    return at->attempts > 0 && !ours && !text_equal(fence, fences.burnt) &&
            !text_equal(fence, at->fence_before);
 }
 
@@ -293,12 +293,7 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
     assert(service < SERVICE_MAX && step < STEP_MAX);
     const struct execution *execution = &state->services[service].execution;
     const struct step *at = &execution->steps[step];
-    char eid[EID_SIZE];
-    char wanted[FENCE_SIZE];
-    char burnt[FENCE_SIZE];
-    step_eid(state, service, step, eid);
-    fence_format(wanted, state->cluster, eid);
-    fence_format_void(burnt, state->cluster, eid);
+    const struct step_fences fences = step_fences_of(state, service, step);
     bool closing = at->phase == STEP_CLOSING;
     bool cancelled = execution->phase == EXECUTION_CANCELLING;
     bool deletes = at->kind == STEP_UNMARK;
@@ -315,7 +310,7 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         *why = "somebody has put a fence there meanwhile";
         return ACTION_REFUSED;
     }
-    bool landed = text_equal(fence, wanted) && !deletes;
+    bool landed = text_equal(fence, fences.own) && !deletes;
     if (once && landed && cancelled && reading->sync != TARGET_INSYNC) {
         *why = "cancelled: the forced config isn't on a majority of the survivors";
         return ACTION_UNKNOWN;
@@ -343,7 +338,7 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
         *why = "the fence is gone: nobody can know any more what lands";
         return ACTION_UNKNOWN;
     }
-    if (is_overtaken(state, fence, eid)) {
+    if (step_is_overtaken(state, service, step, fence)) {
         if (burns) {
             /* This step is to settle a debt, but the target already has a fence of a later epoch.
              * That fence makes the debt's request fail, so no burn is needed. A burn would even do
@@ -386,7 +381,7 @@ enum step_action step_after_read(const struct state *state, uint32_t service, ui
                          : "somebody else changed it: make sure that nothing of it lands";
         return ACTION_CLOSE;
     }
-    if (text_equal(fence, burnt)) {
+    if (text_equal(fence, fences.burnt)) {
         return action_by_sync(reading->sync, burns ? ACTION_DONE : ACTION_REFUSED, why);
     }
     *why = "burn the fence: no older request can match it any more";

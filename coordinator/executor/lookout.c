@@ -16,10 +16,8 @@
 static bool moves_users_with(const struct task *task, uint32_t service, const char *fence) {
     const struct state *state = executor_state(task->executor);
     const struct step *step = task_step(task, service);
-    char eid[EID_SIZE], own[FENCE_SIZE];
-    step_eid(state, service, task->step, eid);
-    fence_format(own, state->cluster, eid);
-    return step->kind == STEP_DNS && !step_is_latch(step) && text_equal(fence, own);
+    const struct step_fences fences = step_fences_of(state, service, task->step);
+    return step->kind == STEP_DNS && !step_is_latch(step) && text_equal(fence, fences.own);
 }
 
 void task_note_fence(struct task *task, const struct driver_reading *reading) {

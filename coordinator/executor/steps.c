@@ -336,14 +336,11 @@ static bool change_wrote(const struct task *task, uint32_t service, const char *
          * durable. */
         return true;
     }
-    char eid[EID_SIZE];
-    char wanted[FENCE_SIZE];
     if (task->sync_change_id[0] != '\0') {
         return text_equal(task->sync_fence, fence);
     }
-    step_eid(state, service, task->step, eid);
-    fence_format(wanted, state->cluster, eid);
-    return text_equal(wanted, fence);
+    const struct step_fences fences = step_fences_of(state, service, task->step);
+    return text_equal(fences.own, fence);
 }
 
 /* Returns true if a step `force` or `readmit` has waited long enough and should stop. Returns false

@@ -336,14 +336,9 @@ static bool outcome_is_proved(const struct state *state, uint32_t service_index,
     const struct execution *execution = &state->services[service_index].execution;
     const struct step *step = &execution->steps[step_index];
     bool only_changes_fences = execution_kind_marks(execution->kind);
-    char eid[EID_SIZE];
-    char fence[FENCE_SIZE];
-    char burnt[FENCE_SIZE];
-    step_eid(state, service_index, step_index, eid);
-    fence_format(fence, state->cluster, eid);
-    fence_format_void(burnt, state->cluster, eid);
-    bool landed = text_equal(c->fence, fence);
-    bool is_burnt = text_equal(c->fence, burnt);
+    const struct step_fences fences = step_fences_of(state, service_index, step_index);
+    bool landed = text_equal(c->fence, fences.own);
+    bool is_burnt = text_equal(c->fence, fences.burnt);
     bool overtaken = step_is_overtaken(state, service_index, step_index, c->fence);
     bool unsent = step->phase == STEP_WAITING || step->phase == STEP_INTENDED;
     bool gone = c->fence[0] == '\0';

@@ -154,4 +154,12 @@ const struct spec_zone *step_zone(const struct state *state, uint32_t service, u
  * step. For a step `settle`, it is the id of the step that left the debt. */
 void step_eid(const struct state *state, uint32_t service, uint32_t step, char eid[EID_SIZE]);
 
+/* The fence that a step writes, and the form of that fence after a burn. */
+struct step_fences {
+    char own[FENCE_SIZE], burnt[FENCE_SIZE];
+};
+
+/* Returns the two fences that are made from step_eid. */
+struct step_fences step_fences_of(const struct state *state, uint32_t service, uint32_t step);
+
 #endif
