@@ -308,8 +308,7 @@ enum core_error apply_run(struct apply *a) {
         /* The runbook may restart the application, and no move excuses that outage now. During
          * a move, the run would wait for the move, and the veto would keep that move from being
          * undone. */
-        uint64_t now_ms =
-            a->command->wall_ms > a->state->time_ms ? a->command->wall_ms : a->state->time_ms;
+        uint64_t now_ms = larger(a->command->wall_ms, a->state->time_ms);
         run_hold_moves(a, run, now_ms + wanted->timeout_ms);
     }
     return CORE_OK;

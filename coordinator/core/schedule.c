@@ -30,8 +30,7 @@ uint64_t schedule_next_run_ms(const struct state *state, uint32_t service, uint3
     if (record->slot_ms == 0) {
         return 0;
     }
-    uint64_t next_ms =
-        schedule_next_ms(schedule, time_ms > record->slot_ms ? time_ms : record->slot_ms);
+    uint64_t next_ms = schedule_next_ms(schedule, larger(time_ms, record->slot_ms));
     return next_ms == record->begun_ms ? schedule_next_ms(schedule, next_ms) : next_ms;
 }
 
@@ -41,8 +40,7 @@ bool schedule_lacks_backup(const struct spec_runbook *runbook, const struct runb
     if (runbook->counts_as != COUNTS_AS_BACKUP || record->slot_ms == 0) {
         return false;
     }
-    uint64_t good_ms =
-        record->good_wall_ms > record->since_ms ? record->good_wall_ms : record->since_ms;
+    uint64_t good_ms = larger(record->good_wall_ms, record->since_ms);
     uint64_t slot_ms = schedule_last_ms(schedule, good_ms);
     uint64_t after_next_ms = schedule_next_ms(schedule, schedule_next_ms(schedule, slot_ms));
     return time_ms > good_ms + (after_next_ms - slot_ms) + SLOT_LATE_MS;
@@ -116,9 +114,8 @@ bool schedule_due(const struct state *state, const struct policy_input *input,
              * state_apply requires that hold_until_ms is later than committed time
              * (state->time_ms), which may be ahead of every node's clock. So start from the later
              * of two times: committed time, and the time on the clock that is furthest ahead. */
-            slot.hold_until_ms = run_hold_end_ms(
-                &spec->runbooks[i],
-                clocks.latest_ms > state->time_ms ? clocks.latest_ms : state->time_ms);
+            slot.hold_until_ms =
+                run_hold_end_ms(&spec->runbooks[i], larger(clocks.latest_ms, state->time_ms));
             *ret = slot;
             return true;
         }

@@ -188,9 +188,7 @@ static struct client *client_slot(struct state *state, const uint8_t id[16]) {
             oldest = client;
         }
     }
-    if (oldest->index > state->client_floor) {
-        state->client_floor = oldest->index;
-    }
+    state->client_floor = larger(state->client_floor, oldest->index);
     memset(oldest, 0, sizeof *oldest);
     memcpy(oldest->id, id, 16);
     return oldest;

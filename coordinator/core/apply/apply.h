@@ -337,6 +337,10 @@ static inline uint64_t committed_time_nonzero(const struct state *state) {
     return state->time_ms > 0 ? state->time_ms : 1;
 }
 
+static inline uint64_t larger(uint64_t a, uint64_t b) {
+    return a > b ? a : b;
+}
+
 static inline uint32_t majority(uint32_t count) {
     return count / 2 + 1;
 }

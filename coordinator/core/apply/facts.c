@@ -233,9 +233,8 @@ static void forget_moves_by_people(struct state *state) {
         struct service *service = &state->services[s];
         service->last_move_end_ms = 0;
         for (uint32_t i = 0; i < RECENT_MOVE_MAX; i++) {
-            if (service->recent_move_ms[i] > service->last_move_end_ms) {
-                service->last_move_end_ms = service->recent_move_ms[i];
-            }
+            service->last_move_end_ms =
+                larger(service->last_move_end_ms, service->recent_move_ms[i]);
         }
     }
 }
@@ -414,9 +413,7 @@ enum core_error apply_tick(struct apply *a) {
         }
     }
     uint64_t reached = value_at_rank(c->clock_ms, c->count, majority(c->count) - 1);
-    if (reached > state->time_ms) {
-        state->time_ms = reached;
-    }
+    state->time_ms = larger(state->time_ms, reached);
     date_ordered_moves(state);
     state->tick_index = a->index;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {

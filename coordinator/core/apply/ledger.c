@@ -27,10 +27,6 @@ static uint64_t last_outage_end_wall_ms(const struct state *state, const char *s
     return 0;
 }
 
-static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
-    return a_ms > b_ms ? a_ms : b_ms;
-}
-
 /* Records the beginning of an outage. The beginning is dated back, so that the outage includes the
  * time that it took to detect the failure (`fall` probes, and perhaps an election).
  *
@@ -41,9 +37,9 @@ static void begin_outage(struct apply *a, uint32_t service, bool of_errors) {
     struct service *s = &a->state->services[service];
     const struct command *c = a->command;
     uint64_t failing_ms = c->kind == COMMAND_OPINION ? c->opinion.failing_ms : 0;
-    uint64_t earliest_ms = later_of(s->watched_wall_ms, last_outage_end_wall_ms(a->state, s->name));
+    uint64_t earliest_ms = larger(s->watched_wall_ms, last_outage_end_wall_ms(a->state, s->name));
     s->outage = (struct outage_record){
-        .began_wall_ms = later_of(later_of(c->wall_ms, failing_ms) - failing_ms, earliest_ms),
+        .began_wall_ms = larger(larger(c->wall_ms, failing_ms) - failing_ms, earliest_ms),
         .began_unseen = c->kind == COMMAND_OPINION && c->opinion.began_unseen,
         .of_errors = of_errors};
     (void)TEXT_COPY(s->outage.service, s->name);
@@ -54,7 +50,7 @@ static void begin_outage(struct apply *a, uint32_t service, bool of_errors) {
 static void end_outage(struct apply *a, struct outage_record *outage, uint64_t wall_ms) {
     /* Never let an outage end before it began. Its beginning may have been dated by another leader,
      * whose clock was ahead of this leader's. */
-    outage->ended_wall_ms = later_of(wall_ms, outage->began_wall_ms);
+    outage->ended_wall_ms = larger(wall_ms, outage->began_wall_ms);
     a->state->outages[a->state->outage_count++ % OUTAGE_MAX] = *outage;
     memset(outage, 0, sizeof *outage);
 }
@@ -178,7 +174,7 @@ static void update_outage(struct apply *a, uint32_t service) {
             end_outage(a, outage, a->command->wall_ms);
         }
     } else if (outage->may_end_wall_ms == 0) {
-        outage->may_end_wall_ms = later_of(a->command->wall_ms, 1);
+        outage->may_end_wall_ms = larger(a->command->wall_ms, 1);
     }
 }
 
@@ -229,7 +225,7 @@ static uint64_t find_end_wall_ms(const struct command *command,
         bool was_read = outage->awaits_traffic || outage->is_doubted;
         return was_read ? command->wall_ms : outage->may_end_wall_ms;
     }
-    uint64_t served_ms = later_of(command->outage.served_wall_ms, outage->may_end_wall_ms);
+    uint64_t served_ms = larger(command->outage.served_wall_ms, outage->may_end_wall_ms);
     return served_ms < command->wall_ms ? served_ms : command->wall_ms;
 }
 

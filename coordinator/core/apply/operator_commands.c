@@ -132,9 +132,7 @@ enum core_error apply_spec(struct apply *a) {
     for (uint32_t i = 0; i < state->spec.service_count; i++) {
         uint64_t lease_ms = state->spec.services[i].policy.lease_ms;
         struct service *service = &state->services[i];
-        if (lease_ms > service->longest_lease_ms) {
-            service->longest_lease_ms = lease_ms;
-        }
+        service->longest_lease_ms = larger(service->longest_lease_ms, lease_ms);
     }
     state->spec_index = a->index;
     store_spec_revision(a);

@@ -94,10 +94,6 @@ static void forget_present(struct service *s) {
     memset(s->down_ms, 0, sizeof s->down_ms);
 }
 
-static uint64_t larger(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
-
 static uint64_t within_jump(uint64_t number) {
     return number <= JUMP_MAX ? number : 0;
 }

@@ -285,11 +285,9 @@ static uint32_t drop_removed(struct state *state, const struct spec *spec) {
         }
     }
     for (uint32_t i = kept; i < state->spec.service_count; i++) {
-        if (state->services[i].epoch > state->epoch_floor) {
-            /* Remember the highest epoch of any removed service. New services start above it, so
-             * that a step's ID (eid), which contains the epoch, is never used twice. */
-            state->epoch_floor = state->services[i].epoch;
-        }
+        /* Remember the highest epoch of any removed service. New services start above it, so that a
+         * step's ID (eid), which contains the epoch, is never used twice. */
+        state->epoch_floor = larger(state->epoch_floor, state->services[i].epoch);
         memset(&state->services[i], 0, sizeof state->services[i]);
     }
     return kept;

@@ -261,8 +261,8 @@ MUTANTS |= {
     "answers-forgotten": Mutant(
         "a command whose answer is forgotten is applied again",
         ["commands are idempotent (17)"],
-        [(CORE + "apply/apply.c", "    if (oldest->index > state->client_floor) {\n",
-          "    if (oldest->index == UINT64_MAX) {\n")],
+        [(CORE + "apply/apply.c", "    state->client_floor = larger(state->client_floor, oldest->index);\n",
+          "")],
         small_limits=True,
         options=("--wild",),
     ),
