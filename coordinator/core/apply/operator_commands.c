@@ -286,7 +286,6 @@ enum core_error apply_override_end(struct apply *a) {
     if (error != CORE_OK) {
         return error;
     }
-    uint32_t kept = 0;
     uint32_t count = state->override_count;
     bool any_of_people = false;
     for (uint32_t i = 0; i < count; i++) {
@@ -294,22 +293,17 @@ enum core_error apply_override_end(struct apply *a) {
         any_of_people =
             any_of_people || (override_matches(held, c) && !override_is_of_run(state, held));
     }
-    for (uint32_t i = 0; i < count; i++) {
-        struct override *held = &state->overrides[i];
+    for (uint32_t i = count; i-- > 0;) {
+        const struct override *held = &state->overrides[i];
         /* A run of a runbook can set a veto for itself. If the command matches both such a veto and
          * a person's veto, only the person's veto ends. */
-        if (!override_matches(held, c) || (any_of_people && override_is_of_run(state, held))) {
-            if (kept != i) {
-                state->overrides[kept] = *held;
-            }
-            kept++;
+        if (override_matches(held, c) && !(any_of_people && override_is_of_run(state, held))) {
+            array_remove(state->overrides, sizeof *held, &state->override_count, i);
         }
     }
-    if (kept == count) {
+    if (state->override_count == count) {
         return CORE_NO_OVERRIDE;
     }
-    memset(&state->overrides[kept], 0, (count - kept) * sizeof state->overrides[0]);
-    state->override_count = kept;
     (void)note_override_end(a, c->kind, c->service, c->region);
     return CORE_OK;
 }

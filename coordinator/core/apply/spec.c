@@ -209,14 +209,11 @@ static void reindex_runbook_records(struct service *service, const struct spec_s
 /* Drops the service's debts whose target is the replica set. Settling them would write the set's
  * config, which the new spec forbids because its `steer` isn't `config`. */
 static void drop_debts_of_set(struct service *service) {
-    uint32_t kept = 0;
-    for (uint32_t i = 0; i < service->debt_count; i++) {
-        if (!service->debts[i].of_set) {
-            memmove(&service->debts[kept++], &service->debts[i], sizeof service->debts[0]);
+    for (uint32_t i = service->debt_count; i-- > 0;) {
+        if (service->debts[i].of_set) {
+            array_remove(service->debts, sizeof service->debts[0], &service->debt_count, i);
         }
     }
-    memset(&service->debts[kept], 0, (service->debt_count - kept) * sizeof service->debts[0]);
-    service->debt_count = kept;
 }
 
 /* Treats the replica set as not yet adopted if the new spec changes its `uri` or its `steer`. The
