@@ -6,6 +6,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "steps.h"
 
@@ -127,10 +128,7 @@ static void on_task_ended(struct executor *executor) {
 }
 
 struct executor *executor_create(const struct executor_options *options) {
-    struct executor *executor = calloc(1, sizeof *executor);
-    if (executor == NULL) {
-        return NULL;
-    }
+    struct executor *executor = allocate_zeroed(sizeof *executor);
     executor->options = *options;
     executor->on_task_ended = on_task_ended;
     uv_timer_init(options->loop, &executor->timer);

@@ -163,10 +163,7 @@ void leader_poke(struct leader *leader) {
 }
 
 struct leader *leader_create(const struct leader_options *options) {
-    struct leader *leader = calloc(1, sizeof *leader);
-    if (leader == NULL) {
-        return NULL;
-    }
+    struct leader *leader = allocate_zeroed(sizeof *leader);
     leader->options = *options;
     uv_timer_init(options->loop, &leader->timer);
     leader->timer.data = leader;

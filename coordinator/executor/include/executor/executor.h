@@ -38,7 +38,6 @@ struct executor_options {
 
 struct executor;
 
-/* Returns NULL if there is no memory. */
 struct executor *executor_create(const struct executor_options *options);
 /* Tells the executor that this node has gained or lost the leadership. A node that has won an
  * election counts as leader only once it has applied two log entries: the Raft barrier (an entry

@@ -24,7 +24,6 @@ struct leader_options {
 
 struct leader;
 
-/* Returns NULL if there is no memory. */
 struct leader *leader_create(const struct leader_options *options);
 /* Call this when the node gains or loses the leadership. It drops all stored reports of the
  * nodes. */
