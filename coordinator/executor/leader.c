@@ -14,7 +14,6 @@
 
 struct kept_report {
     struct report *report; /* NULL if the slot is free */
-    uint64_t node_id;
     uint64_t received_ms;
 };
 
@@ -52,7 +51,7 @@ static const struct state *state_of(const struct leader *leader) {
 /* Returns the slot that holds the last report of the node `node_id`, or NONE_INDEX. */
 static uint32_t find_report(const struct leader *leader, uint64_t node_id) {
     for (uint32_t i = 0; i < NODE_MAX; i++) {
-        if (leader->kept[i].report != NULL && leader->kept[i].node_id == node_id) {
+        if (leader->kept[i].report != NULL && leader->kept[i].report->node_id == node_id) {
             return i;
         }
     }
@@ -199,7 +198,7 @@ void leader_on_report(struct leader *leader, const struct report *report) {
      * is always such a slot, because the group has at most NODE_MAX nodes. */
     for (uint32_t i = 0; i < NODE_MAX && index == NONE_INDEX; i++) {
         if (leader->kept[i].report == NULL ||
-            state_find_node(state_of(leader), leader->kept[i].node_id) == NONE_INDEX) {
+            state_find_node(state_of(leader), leader->kept[i].report->node_id) == NONE_INDEX) {
             index = i;
         }
     }
@@ -209,7 +208,6 @@ void leader_on_report(struct leader *leader, const struct report *report) {
         slot->report = allocate_zeroed(sizeof *slot->report);
     }
     report_copy(slot->report, report);
-    slot->node_id = report->node_id;
     slot->received_ms = now_ms(leader);
     leader_poke(leader);
 }

@@ -168,9 +168,7 @@ static void propose_outcome(struct task *task, uint32_t service, enum step_phase
     struct command_step fields = task_fields(task, service);
     fields.cause = cause;
     fields.outcome = outcome;
-    if (task->fence_present) {
-        memcpy(fields.fence, task->fence_read, sizeof fields.fence);
-    }
+    (void)TEXT_COPY(fields.fence, task->fence_read);
     (void)snprintf(fields.detail, sizeof fields.detail, "%s", detail);
     TEST_POINT("before-outcome");
     task_propose(task, COMMAND_OUTCOME, &fields, task_on_proposed);
@@ -194,7 +192,6 @@ void task_propose_short(struct task *task, uint32_t service, enum step_cause cau
 }
 
 void task_keep_fence(struct task *task, const struct driver_reading *reading) {
-    task->fence_present = reading->fence_present;
     (void)snprintf(task->fence_read, sizeof task->fence_read, "%s",
                    reading->fence_present ? reading->fence : "");
     memcpy(task->fence_form, reading->fence_form, sizeof task->fence_form);

@@ -134,12 +134,11 @@ struct task {
      * fence (ACTION_BURN), or to write the same fence again (ACTION_TOUCH). */
     enum step_action sending;
 
-    char fence_read[FENCE_SIZE];
+    char fence_read[FENCE_SIZE]; /* "" if the last read showed no fence */
 
     /* `fence_read` in the exact form in which the zone stores it, with its TTL and quoting. */
     char fence_form[DRIVER_FENCE_FORM_MAX];
 
-    bool fence_present;
     bool has_read_change;   /* some read has shown the step's change of the records */
     uint32_t void_attempts; /* how many of the step's attempts are known to have changed nothing */
     uint64_t looked_ms;     /* when executor_look_out last began a read for the step */
