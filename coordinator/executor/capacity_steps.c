@@ -66,15 +66,8 @@ static const struct spec_capacity *capacity_of(const struct task *task, uint32_t
     return &state->spec.services[service].capacity[target - TARGET_NUMBER_OF_CAPACITY];
 }
 
-/* Returns how long this leader has worked on the step. The first call starts the stopwatch. */
-static uint64_t tried_ms(struct task *task) {
-    uint64_t now_ms = executor_now(task->executor);
-    task->first_ms = task->first_ms == 0 ? now_ms : task->first_ms;
-    return now_ms - task->first_ms;
-}
-
 static void schedule_next_read(struct task *task) {
-    task_end(task, tried_ms(task) < SOON_MS ? LOOK_SOON_MS : LOOK_LATER_MS);
+    task_end(task, task_tried_ms(task) < SOON_MS ? LOOK_SOON_MS : LOOK_LATER_MS);
 }
 
 /* Ends the task's round after a failure. The next round starts after at least a second, which is
@@ -170,7 +163,7 @@ static void continue_scaling_up(struct task *task, uint32_t service,
     } else if (seen->holds && seen->copies.ready >= step->number) {
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, words);
-    } else if (tried_ms(task) >
+    } else if (task_tried_ms(task) >
                capacity_of(task, service, task->step)->ready_within_ms + RAISE_FOR_MS) {
         give_up_step(task, service, task->refusals > 0 ? task->trouble : words);
     } else if (seen->holds) {
@@ -187,7 +180,7 @@ static void continue_scaling_down(struct task *task, uint32_t service,
     if (seen->holds) {
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, seen->words);
-    } else if (task->force_failed || tried_ms(task) > LOWER_SHOWS_MS) {
+    } else if (task->force_failed || task_tried_ms(task) > LOWER_SHOWS_MS) {
         task_propose_outcome(task, service, STEP_UNKNOWN,
                              task->force_failed ? task->trouble : seen->words);
     } else {
@@ -216,7 +209,7 @@ static void on_capacity_read(void *context, const struct error *error,
             lowers ? LOWER_SHOWS_MS
                    : capacity_of(task, service, task->step)->ready_within_ms + RAISE_FOR_MS;
         task->is_refused = !silent;
-        if (tried_ms(task) > limit_ms) {
+        if (task_tried_ms(task) > limit_ms) {
             give_up_step(task, service, error->message);
         } else {
             end_round_with_back_off(task, error->message);
@@ -256,7 +249,7 @@ static enum capacity_aim capacity_aim_of(const struct step *step) {
 void task_look_at_capacity(struct task *task, uint32_t service) {
     struct driver_target target;
     char eid[EID_SIZE];
-    (void)tried_ms(task);
+    (void)task_tried_ms(task);
     task_begin(task);
     (void)task_target(task, service, &target, eid);
     capacity_look(task_driver(task, service), &target.capacity,
@@ -311,7 +304,7 @@ void executor_note_waits(struct executor *executor) {
 /* Returns how long ago this node first saw the step `capacity` waiting. The time is measured with
  * CLOCK_BOOTTIME, so it is right even if the wall clocks are wrong. */
 static uint64_t time_seen_ms(struct task *task, uint32_t service) {
-    uint64_t led_ms = tried_ms(task);
+    uint64_t led_ms = task_tried_ms(task);
     const struct seen_wait *wait = &task->executor->waits[service];
     bool is_seen =
         wait->start_index != 0 && wait->start_index == task_step(task, service)->start_index;

@@ -66,11 +66,9 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
 /* Proposes RUN_STEP with these fields, after adding the numbers of the run and the step. */
 static void propose_step(struct work *work, const struct command_run_step *fields) {
     struct runs *runs = work->runs;
-    struct command command;
-    memset(&command, 0, sizeof command);
-    command.kind = COMMAND_RUN_STEP;
-    command.term = runs->term;
-    command.wall_ms = clock_wall_ms(runs->options.clock);
+    struct command command = {.kind = COMMAND_RUN_STEP,
+                              .term = runs->term,
+                              .wall_ms = clock_wall_ms(runs->options.clock)};
     command.run_step = *fields;
     command.run_step.number = work->number;
     command.run_step.step = work->step;

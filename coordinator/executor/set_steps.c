@@ -179,14 +179,12 @@ static void verify_write(struct task *task, uint32_t service, uint32_t write) {
 /* After a recovery, apply lets an adoption switch without its fences. The leader still gives the
  * targets some time, so that one which contradicts the adoption can stop it. */
 static bool waits_for_fences(struct task *task, const struct execution *execution) {
-    uint64_t now_ms = executor_now(task->executor);
     bool any = false;
     for (uint32_t i = 0; execution->after_recovery && i < task->step; i++) {
         any = any || ((execution->steps[task->step].needs >> i & 1) != 0 &&
                       !step_satisfies(&execution->steps[i]));
     }
-    task->first_ms = any && task->first_ms == 0 ? now_ms : task->first_ms;
-    return any && now_ms - task->first_ms < FENCES_WAIT_MS;
+    return any && task_tried_ms(task) < FENCES_WAIT_MS;
 }
 
 void task_switch(struct task *task, uint32_t service) {
@@ -238,7 +236,6 @@ void task_end_preferred(struct task *task, uint32_t service) {
 
 bool task_waits_for_set(struct task *task, uint32_t service, const struct driver_reading *reading) {
     enum step_kind kind = task_step(task, service)->kind;
-    uint64_t now_ms = executor_now(task->executor);
     const char *why = reading->obstacle_is_temporary ? reading->obstacle : NULL;
     if (!step_is_of_set(executor_state(task->executor), service, task->step) ||
         step_is(kind, CLASS_BURN)) {
@@ -250,13 +247,13 @@ bool task_waits_for_set(struct task *task, uint32_t service, const struct driver
     if (why == NULL) {
         return false;
     }
-    task->first_ms = task->first_ms == 0 ? now_ms : task->first_ms;
+    uint64_t tried_ms = task_tried_ms(task);
     /* Other steps are refused after SET_WAITS_MS, but the step `prefer` waits without limit. If it
      * gave up, the replica set would move its primary back to the old region when the old primary
      * returns. An adoption after a recovery doesn't give up either, because it holds nothing up. */
     bool is_patient = kind == STEP_PREFER ||
                       executor_state(task->executor)->services[service].execution.after_recovery;
-    if (!is_patient && now_ms - task->first_ms >= SET_WAITS_MS) {
+    if (!is_patient && tried_ms >= SET_WAITS_MS) {
         task_propose_outcome(task, service, STEP_REFUSED, why);
     } else {
         task->delay_ms = task->delay_ms < SET_LOOKS_MS ? task->delay_ms : SET_LOOKS_MS;

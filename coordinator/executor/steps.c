@@ -28,10 +28,10 @@ void task_outlast(struct task *task, uint32_t service) {
     const struct service *s = &executor_state(executor)->services[service];
     if (service_is_given_up(s)) {
         /* The other group may have granted a lease until the person gave this command. */
-        uint64_t now_ms = executor_now(executor);
-        task->first_ms = task->first_ms == 0 ? now_ms : task->first_ms;
-        uint64_t until_ms = task->first_ms + leases_outlasting_ms(s->longest_lease_ms);
-        wait_ms = until_ms > now_ms && until_ms - now_ms > wait_ms ? until_ms - now_ms : wait_ms;
+        uint64_t tried_ms = task_tried_ms(task);
+        uint64_t lease_ms = leases_outlasting_ms(s->longest_lease_ms);
+        wait_ms =
+            lease_ms > tried_ms && lease_ms - tried_ms > wait_ms ? lease_ms - tried_ms : wait_ms;
     }
     task_begin(task);
     if (wait_ms > 0) {
@@ -50,60 +50,6 @@ void task_outlast(struct task *task, uint32_t service) {
 }
 
 /* --- sending, once ATTEMPT is applied (attempt.c) --- */
-
-static void on_sent(void *context, const struct driver_sent *sent);
-
-static void send_attempt(struct task *task, uint32_t service) {
-    const struct state *state = executor_state(task->executor);
-    const struct step *step = task_step(task, service);
-    struct driver_target target;
-    struct driver_blob before;
-    struct driver_blob after;
-    char eid[EID_SIZE];
-    char fence[FENCE_SIZE];
-    if (!task_target(task, service, &target, eid)) {
-        task_end(task, 0);
-        return;
-    }
-    fence_format(fence, state->cluster, eid);
-    struct driver_change change = {
-        .fence_before = step->fence_before[0] == '\0' ? NULL : step->fence_before,
-        .fence_after = step->kind == STEP_UNMARK ? NULL : fence,
-        /* The request must quote the old fence exactly as the target stores it, including its TTL
-         * and quotation marks. This leader knows that form only if it has read the old fence
-         * itself. Otherwise pass "", which makes the driver assume the usual form. If that guess is
-         * wrong, the target refuses the request, and the next round reads the real form. */
-        .fence_form = text_equal(task->fence_read, step->fence_before) ? task->fence_form : "",
-        .comment = eid,
-        .deadline_boottime_ms = task_send_until_ms(task->proposed_ms, &target),
-    };
-    if (step_kinds[step->kind].has_states) {
-        const struct blob *from = &state->blobs[step->state_before];
-        const struct blob *to = &state->blobs[step->state_after];
-        before.size_bytes = from->size_bytes;
-        memcpy(before.bytes, from->bytes, from->size_bytes);
-        after.size_bytes = to->size_bytes;
-        memcpy(after.bytes, to->bytes, to->size_bytes);
-        change.state_before = &before;
-        change.state_after = &after;
-    }
-    task->sending = ACTION_ATTEMPT;
-    task->sync_change_id[0] = '\0';
-    TEST_POINT("before-send");
-    driver_send(task_driver(task, service), &target, &change, on_sent, task);
-    TEST_POINT("after-send");
-}
-
-void task_attempt_first(struct task *task, uint32_t service) {
-    enum step_kind kind = task_step(task, service)->kind;
-    if (task_is_crowded_out(task, service)) {
-        return;
-    }
-    task_attempt(task, service,
-                 step_kinds[kind].target == TARGET_COPIES ? task_change_capacity
-                 : step_has_fence(kind)                   ? send_attempt
-                                                          : task_act);
-}
 
 /* Returns how long to wait before asking the target again whether a change has reached all of its
  * servers. For a replica set, the wait is always TASK_WAIT_MS. For other targets, the wait doubles
@@ -186,6 +132,58 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     fields.attempt = step->attempts;
     (void)TEXT_COPY(fields.change_id, sent->change_id);
     task_propose(task, COMMAND_ACCEPTED, &fields, on_accepted_proposed);
+}
+
+static void send_attempt(struct task *task, uint32_t service) {
+    const struct state *state = executor_state(task->executor);
+    const struct step *step = task_step(task, service);
+    struct driver_target target;
+    struct driver_blob before;
+    struct driver_blob after;
+    char eid[EID_SIZE];
+    char fence[FENCE_SIZE];
+    if (!task_target(task, service, &target, eid)) {
+        task_end(task, 0);
+        return;
+    }
+    fence_format(fence, state->cluster, eid);
+    struct driver_change change = {
+        .fence_before = step->fence_before[0] == '\0' ? NULL : step->fence_before,
+        .fence_after = step->kind == STEP_UNMARK ? NULL : fence,
+        /* The request must quote the old fence exactly as the target stores it, including its TTL
+         * and quotation marks. This leader knows that form only if it has read the old fence
+         * itself. Otherwise pass "", which makes the driver assume the usual form. If that guess is
+         * wrong, the target refuses the request, and the next round reads the real form. */
+        .fence_form = text_equal(task->fence_read, step->fence_before) ? task->fence_form : "",
+        .comment = eid,
+        .deadline_boottime_ms = task_send_until_ms(task->proposed_ms, &target),
+    };
+    if (step_kinds[step->kind].has_states) {
+        const struct blob *from = &state->blobs[step->state_before];
+        const struct blob *to = &state->blobs[step->state_after];
+        before.size_bytes = from->size_bytes;
+        memcpy(before.bytes, from->bytes, from->size_bytes);
+        after.size_bytes = to->size_bytes;
+        memcpy(after.bytes, to->bytes, to->size_bytes);
+        change.state_before = &before;
+        change.state_after = &after;
+    }
+    task->sending = ACTION_ATTEMPT;
+    task->sync_change_id[0] = '\0';
+    TEST_POINT("before-send");
+    driver_send(task_driver(task, service), &target, &change, on_sent, task);
+    TEST_POINT("after-send");
+}
+
+void task_attempt_first(struct task *task, uint32_t service) {
+    enum step_kind kind = task_step(task, service)->kind;
+    if (task_is_crowded_out(task, service)) {
+        return;
+    }
+    task_attempt(task, service,
+                 step_kinds[kind].target == TARGET_COPIES ? task_change_capacity
+                 : step_has_fence(kind)                   ? send_attempt
+                                                          : task_act);
 }
 
 /* --- reading what became of a request --- */

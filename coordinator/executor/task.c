@@ -50,6 +50,12 @@ const struct task *task_beside(const struct task *task, uint32_t step) {
     return NULL;
 }
 
+uint64_t task_tried_ms(struct task *task) {
+    uint64_t now_ms = executor_now(task->executor);
+    task->first_ms = task->first_ms == 0 ? now_ms : task->first_ms;
+    return now_ms - task->first_ms;
+}
+
 void task_begin(struct task *task) {
     assert(!task->busy);
     task->busy = true;
@@ -82,12 +88,9 @@ void task_end_in_trouble(struct task *task, const char *trouble) {
 void task_propose(struct task *task, enum command_kind kind, const struct command_step *fields,
                   propose_cb on_done) {
     struct executor *executor = task->executor;
-    struct command command;
+    struct command command = {
+        .kind = kind, .term = executor->term, .wall_ms = clock_wall_ms(executor->options.clock)};
     task->proposed = kind;
-    memset(&command, 0, sizeof command);
-    command.kind = kind;
-    command.term = executor->term;
-    command.wall_ms = clock_wall_ms(executor->options.clock);
     command.step = *fields;
     (void)text_clean(command.step.detail); /* a target's message may hold any bytes */
     executor->options.proposer.propose(executor->options.proposer.context, &command, on_done, task);

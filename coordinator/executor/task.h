@@ -210,6 +210,9 @@ const struct state *executor_state(const struct executor *executor);
  * is over, or if this node no longer leads in the Raft term in which it created the task. Callbacks
  * must call this first, because the state may have changed during a request. */
 bool task_locate(const struct task *task, uint32_t *ret_service);
+/* Returns how long this leader has worked on the step. The first call starts the stopwatch. */
+uint64_t task_tried_ms(struct task *task);
+
 /* Begins a round, and marks the task as busy until task_end. */
 void task_begin(struct task *task);
 /* Ends the round. The next round starts after delay_ms at the earliest. */
