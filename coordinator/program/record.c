@@ -69,12 +69,6 @@ static enum error_code no_record(const char *path, int why, struct error *error)
                      strerror(why));
 }
 
-static void release(int fd) {
-    int why = errno;
-    (void)close(fd);
-    errno = why;
-}
-
 /* Creates a record under a temporary name. The file is locked before it gets its real name, so that
  * nobody finds it unlocked and takes its runner for dead. */
 static int make_beside(char *beside) {
@@ -83,8 +77,10 @@ static int make_beside(char *beside) {
         return -1;
     }
     if (flock(fd, LOCK_EX | LOCK_NB) != 0 || !record_write(fd, &(struct record){.runner = 0})) {
-        release(fd);
+        int why = errno;
+        (void)close(fd);
         (void)unlink(beside);
+        errno = why;
         return -1;
     }
     return fd;
@@ -201,18 +197,10 @@ bool record_write(int fd, const struct record *record) {
     return is_written;
 }
 
-static bool sync_folder(const char *path) {
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool is_synced = fd >= 0 && fsync(fd) == 0;
-    if (fd >= 0) {
-        release(fd);
-    }
-    return is_synced;
-}
-
 bool record_sync(int fd, const char *data) {
     char folder[PATH_MAX];
-    return fsync(fd) == 0 && path_of(folder, data, "") && sync_folder(folder) && sync_folder(data);
+    return fsync(fd) == 0 && path_of(folder, data, "") &&
+           directory_sync(folder, NULL) == ERROR_OK && directory_sync(data, NULL) == ERROR_OK;
 }
 
 /* If the file is lost or damaged, the next boot stores its own higher number. That is safe because
@@ -242,7 +230,7 @@ uint64_t program_records_since(const char *data, uint64_t boot) {
     bool is_stored = checksum_append(&text) &&
                      directory_write(folder, SINCE_NAME, 0600, DIRECTORY_OWN_GROUP, text.data,
                                      text.size_bytes, &error) == ERROR_OK &&
-                     sync_folder(data);
+                     directory_sync(data, NULL) == ERROR_OK;
     buffer_finish(&text);
     return is_stored ? boot : UINT64_MAX;
 }
