@@ -5,7 +5,6 @@
 #include <inttypes.h>
 #include <strings.h>
 
-#include "base/buffer.h"
 #include "base/text.h"
 #include "explain/group.h"
 #include "explain/replica_set.h"
@@ -43,18 +42,15 @@ static uint32_t find_members(const struct declared *d, const char *word) {
 }
 
 static bool refuse_word(const struct declared *d, const char *word) {
-    struct buffer members;
-    buffer_init(&members, 0);
+    char members[ANSWER_MESSAGE_SIZE] = "";
     for (uint32_t i = 0; i < d->view->facts.member_count; i++) {
         const struct mongo_member *member = &d->view->facts.members[i];
-        buffer_append_format(&members, "%s%s in %s", i == 0 ? "" : ", ", member->host,
-                             region_of(d, member->region));
+        (void)TEXT_APPEND(members, "%s%s in %s", i == 0 ? "" : ", ", member->host,
+                          region_of(d, member->region));
     }
-    request_fail(d->request, EXIT_CODE_USAGE, "NO_MEMBER",
-                 "%s has no member '%.64s', and none in a region of that name. It has: %s",
-                 set_of(d), word, members.data == NULL ? "-" : members.data);
-    buffer_finish(&members);
-    return false;
+    return request_fail(d->request, EXIT_CODE_USAGE, "NO_MEMBER",
+                        "%s has no member '%.64s', and none in a region of that name. It has: %s",
+                        set_of(d), word, members[0] == '\0' ? "-" : members);
 }
 
 static bool take_words(struct declared *d) {

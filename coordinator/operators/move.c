@@ -159,12 +159,8 @@ static void refuse_by_gates(struct operator_request *request, const struct facts
                             .error_code = "GATE",
                             .document = document_explain(facts, preview->service, preview),
                             .index = facts->state->applied_index};
-    unsigned gate = 0;
-    while ((preview->failing & GATE_BIT(gate)) == 0) {
-        gate++;
-    }
-    answer_say(&answer, "gate %s fails. It opens when %s", gate_word((enum gate)gate),
-               gate_doc((enum gate)gate));
+    enum gate gate = (enum gate)__builtin_ctz(preview->failing);
+    answer_say(&answer, "gate %s fails. It opens when %s", gate_word(gate), gate_doc(gate));
     request_answer(request, &answer);
 }
 

@@ -145,8 +145,7 @@ static void say_still_down(const struct facts *facts, uint32_t service, struct a
     }
     const struct suspect *suspect = &state->services[service].suspect;
     char since[DURATION_TEXT_SIZE];
-    uint64_t for_ms =
-        facts->wall_ms > suspect->since_wall_ms ? facts->wall_ms - suspect->since_wall_ms : 0;
+    uint64_t for_ms = elapsed_ms(suspect->since_wall_ms, facts->wall_ms);
     (void)TEXT_APPEND(answer->message, " %s still down (%s).",
                       document_region_name(state, suspect->region),
                       document_duration(for_ms, since));

@@ -6,6 +6,7 @@
 #include "base/advice.h"
 #include "base/text.h"
 #include "config/input_pattern.h"
+#include "core/pending.h"
 #include "core/run_nodes.h"
 #include "explain/documents.h"
 #include "explain/programs.h"
@@ -131,19 +132,6 @@ void operator_run_preview(struct operator_request *request, const struct facts *
     request_answer(request, &answer);
 }
 
-/* Finds an open run of the same runbook. A second run is refused, because two restores at once
- * would destroy each other's work. */
-static const struct run *find_open(const struct state *state, const struct command_run *c) {
-    for (uint32_t i = 0; i < state->run_count; i++) {
-        const struct run *run = &state->runs[i];
-        if (run_is_open(run) && text_equal(run->service, c->service) &&
-            text_equal(run->runbook, c->runbook)) {
-            return run;
-        }
-    }
-    return NULL;
-}
-
 void operator_run_begin(struct operator_request *request, const struct facts *facts) {
     const Noctua__RunRequest *wanted = request->message->run;
     const struct state *state = facts->state;
@@ -170,7 +158,8 @@ void operator_run_begin(struct operator_request *request, const struct facts *fa
     c->spec_index = wanted->spec_index != 0 ? wanted->spec_index : state->spec_index;
     c->hold_until_ms = run_hold_end_ms(&spec->runbooks[runbook],
                                        operator_group_time_ms(facts, request->message->wall_ms));
-    const struct run *open = find_open(state, c);
+    /* A second run is refused, because two restores at once would destroy each other's work. */
+    const struct run *open = run_find_open(state, c->service, c->runbook);
     if (open != NULL) {
         char number[24];
         (void)snprintf(number, sizeof number, "%" PRIu64, open->number);

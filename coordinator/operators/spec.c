@@ -65,7 +65,7 @@ static json_t *findings_document(const struct facts *facts, const struct spec *s
 
 /* Lists the other nodes that keep the group's level from rising: those that report an older
  * version, or with `silent` those that have reported none. Only the leader knows them. */
-static void name_nodes(const struct facts *facts, bool silent, struct buffer *out) {
+static void name_nodes(const struct facts *facts, bool silent, char out[ANSWER_MESSAGE_SIZE]) {
     const struct state *state = facts->state;
     uint32_t count = 0;
     for (uint32_t n = 0; facts->policy != NULL && n < state->node_count; n++) {
@@ -76,33 +76,30 @@ static void name_nodes(const struct facts *facts, bool silent, struct buffer *ou
             continue;
         }
         if (++count > NODES_NAMED_MAX) {
-            buffer_append_text(out, " and more");
+            (void)text_append(out, ANSWER_MESSAGE_SIZE, " and more");
             return;
         }
-        buffer_append_format(out, "%s%s", count == 1 ? "" : ", ", name);
+        (void)text_append(out, ANSWER_MESSAGE_SIZE, "%s%s", count == 1 ? "" : ", ", name);
         if (is_old) {
-            buffer_append_format(out, " (version %s)", report->version);
+            (void)text_append(out, ANSWER_MESSAGE_SIZE, " (version %s)", report->version);
         }
     }
 }
 
 static void word_refusal(const struct facts *facts, const char *what, struct answer *answer) {
-    struct buffer nodes;
-    buffer_init(&nodes, 0);
-    name_nodes(facts, false, &nodes);
-    if (nodes.size_bytes > 0) {
+    char nodes[ANSWER_MESSAGE_SIZE] = "";
+    name_nodes(facts, false, nodes);
+    if (nodes[0] != '\0') {
         answer_say(answer,
                    "%s needs a newer version on %s. Upgrade first, or take it out of the spec",
-                   what, nodes.data);
+                   what, nodes);
     } else {
         char why[REASON_SIZE];
         outcome_sentence(CORE_NOT_SUPPORTED, "", why, sizeof why);
-        name_nodes(facts, true, &nodes);
-        bool any = nodes.size_bytes > 0;
-        answer_say(answer, "%s: %s%s%s", what, why, any ? ". The leader has no report from " : "",
-                   any ? nodes.data : "");
+        name_nodes(facts, true, nodes);
+        answer_say(answer, "%s: %s%s%s", what, why,
+                   nodes[0] != '\0' ? ". The leader has no report from " : "", nodes);
     }
-    buffer_finish(&nodes);
 }
 
 /* Whether every node of the group can read this spec. If not, `answer` gets the refusal, which
