@@ -211,27 +211,25 @@ static void begin_override(struct operator_request *request, const struct facts 
     operator_command_propose(request);
 }
 
-/* Whether the step to release may have sent a forced MongoDB config. Nobody can tell whether that
- * config has taken effect or still will, so the core refuses the release. The caller refuses it
- * first, with advice. */
-static bool releases_a_forced_config(const struct service *s, const struct command_choice *c) {
-    for (uint32_t i = 0; i < s->execution.step_count; i++) {
-        const struct step *step = &s->execution.steps[i];
-        if (text_equal(step->name, c->step)) {
-            return step_is(step->kind, CLASS_ONCE) && step->phase == STEP_ATTEMPTED;
-        }
-    }
-    return false;
-}
-
-/* Checks that the open move has a step with this name. */
-static bool has_step(struct operator_request *request, const struct service *s, const char *name) {
+/* Checks that the open move has a step with this name, and that the step hasn't sent a forced
+ * MongoDB config. Nobody can tell whether such a config has taken effect or still will, so the core
+ * refuses the release. This function refuses it first, with advice. */
+static bool may_release(struct operator_request *request, const struct service *s,
+                        const char *name) {
     const char *names[STEP_MAX];
     const struct execution *execution = &s->execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        names[i] = execution->steps[i].name;
-        if (text_equal(names[i], name)) {
-            return true;
+        const struct step *step = &execution->steps[i];
+        names[i] = step->name;
+        if (text_equal(step->name, name)) {
+            bool may_be_forced = step_is(step->kind, CLASS_ONCE) && step->phase == STEP_ATTEMPTED;
+            return !may_be_forced ||
+                   request_fail(
+                       request, EXIT_CODE_REFUSED, "FORCED",
+                       "the forced config may have been sent and may still take effect, so its "
+                       "step can't be released. The step ends within a minute; to end it "
+                       "sooner: %s. Then %s says what to look at",
+                       ADVICE(cancel, s->name), ADVICE(explain, s->name));
         }
     }
     return request_fail_unknown(request, core_error_name(CORE_NO_STEP), "step", name, names,
@@ -248,20 +246,12 @@ static bool complete_choice(struct operator_request *request, const struct facts
         return false;
     }
     if (request->command->kind == COMMAND_RELEASE && execution_is_open(&s->execution) &&
-        !has_step(request, s, c->step)) {
+        !may_release(request, s, c->step)) {
         return false;
     }
     if (c->epoch == 0) {
         bool approves = request->command->kind == COMMAND_APPROVE;
         c->epoch = approves ? s->epoch + 1 : s->execution.epoch;
-    }
-    if (request->command->kind == COMMAND_RELEASE && releases_a_forced_config(s, c)) {
-        return request_fail(
-            request, EXIT_CODE_REFUSED, "FORCED",
-            "the forced config may have been sent and may still take effect, so its "
-            "step can't be released. The step ends within a minute; to end it sooner: "
-            "%s. Then %s says what to look at",
-            ADVICE(cancel, s->name), ADVICE(explain, s->name));
     }
     struct course course;
     bool turns = course_judge(facts, service, &course) && course.turn_to != NONE_INDEX;
