@@ -17,10 +17,8 @@
 static bool check_that_node_reads_targets(struct operator_request *request) {
     if (request->is_stale) {
         request_fail_not_leader(request);
-        return false;
     }
-    return request->server->calls.find_whereabouts != NULL ||
-           request_fail(request, EXIT_CODE_REFUSED, "NOT_SUPPORTED", "this node reads no targets");
+    return !request->is_stale;
 }
 
 static const struct whereabouts *find(const struct operator_request *request, uint32_t service,

@@ -8,10 +8,8 @@
 static void answer_here(struct operator_request *request) {
     const struct operator_calls *calls = &request->server->calls;
     struct receiver_answer answers[ALARM_ANSWER_MAX];
-    uint32_t count = calls->test_alarm == NULL
-                         ? 0
-                         : calls->test_alarm(calls->context, request->client->actor,
-                                             request->message->alarm_test->for_ms, answers);
+    uint32_t count = calls->test_alarm(calls->context, request->client->actor,
+                                       request->message->alarm_test->for_ms, answers);
     if (count == 0) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_FOUND",
                      "no receiver: set `alarm.pagerduty` or `alarm.url` in noctuad.yaml");
@@ -35,7 +33,7 @@ void operator_alarm_test_begin(struct operator_request *request) {
     const Noctua__AlarmTestRequest *wanted = request->message->alarm_test;
     const struct operator_calls *calls = &request->server->calls;
     struct facts facts;
-    (calls->shown_facts != NULL ? calls->shown_facts : calls->facts)(calls->context, &facts);
+    calls->shown_facts(calls->context, &facts);
     if (!request_has_role(request, ROLE_OPERATOR, "alarm test")) {
         return;
     }

@@ -271,8 +271,7 @@ static void on_names_surveyed(void *context) {
 void operator_move_preview(struct operator_request *request, const struct facts *facts) {
     const Noctua__MoveRequest *move = request->message->move;
     const struct operator_calls *calls = &request->server->calls;
-    if (move->kind != NOCTUA__MOVE_REQUEST__KIND__ADOPT || request->is_stale ||
-        calls->survey_names == NULL) {
+    if (move->kind != NOCTUA__MOVE_REQUEST__KIND__ADOPT || request->is_stale) {
         answer_preview(request, facts);
         return;
     }

@@ -44,8 +44,7 @@ void operator_notify_begin(struct operator_request *request, const struct facts 
     LOG_EVENT(MESSAGES_TRIED, LOG_TEXT("actor", request->client->actor),
               LOG_TEXT("service", service));
     request->waiting = true;
-    if (calls->try_messages == NULL ||
-        !calls->try_messages(calls->context, service, on_tried, request)) {
+    if (!calls->try_messages(calls->context, service, on_tried, request)) {
         request->waiting = false;
         request_fail(
             request, EXIT_CODE_REFUSED, "NOT_FOUND",

@@ -6,11 +6,6 @@
 #include "explain/words.h"
 #include "server_private.h"
 
-static void fail_without_output(struct operator_request *request, const char *why) {
-    request_fail(request, EXIT_CODE_REFUSED, "NO_OUTPUT", "%s has no output: %s",
-                 request->message->output->node, why);
-}
-
 static void on_output(void *context, const struct error *error, const char *text, bool is_tail) {
     struct operator_request *request = context;
     if (!request_resume(request)) {
@@ -23,7 +18,8 @@ static void on_output(void *context, const struct error *error, const char *text
         document_set(answer.document, "is_tail", document_bool(is_tail));
         request_answer(request, &answer);
     } else {
-        fail_without_output(request, error->message);
+        request_fail(request, EXIT_CODE_REFUSED, "NO_OUTPUT", "%s has no output: %s",
+                     request->message->output->node, error->message);
     }
     request_end(request);
 }
@@ -41,10 +37,6 @@ static void answer_from_disk(struct operator_request *request, const struct fact
     if (!request_may_act(request, facts, run->service)) {
         return;
     }
-    if (calls->read_output == NULL) {
-        fail_without_output(request, "it runs no programs");
-        return;
-    }
     request->waiting = true;
     calls->read_output(calls->context, run, wanted->step - 1, wanted->retries, on_output, request);
 }
@@ -53,7 +45,7 @@ void operator_output_begin(struct operator_request *request) {
     const Noctua__OutputRequest *wanted = request->message->output;
     const struct operator_calls *calls = &request->server->calls;
     struct facts facts;
-    (calls->shown_facts != NULL ? calls->shown_facts : calls->facts)(calls->context, &facts);
+    calls->shown_facts(calls->context, &facts);
     /* A viewer may not read the output, because a program may print a secret. */
     if (!request_has_role(request, ROLE_OPERATOR, "a program's output")) {
         return;

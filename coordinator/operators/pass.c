@@ -65,9 +65,6 @@ static enum error_code send_request(const struct operator_request *request, uint
 /* Like pass_on, for any node. */
 static bool pass_to(struct operator_request *request, uint64_t node_id) {
     struct operator_server *server = request->server;
-    if (server->calls.pass == NULL) {
-        return false;
-    }
     request->passed_number = ++server->passed_count;
     request->passed_to = node_id;
     request->pass_error = send_request(request, node_id);
@@ -128,7 +125,7 @@ static void take_answer(struct operator_server *server, uint64_t from, const uin
         }
         forget(request);
     }
-    if (answer->page != NULL && server->calls.hear_page != NULL) {
+    if (answer->page != NULL) {
         server->calls.hear_page(server->calls.context, answer->page->service,
                                 answer->page->asked_ms, answer->page->document);
     }

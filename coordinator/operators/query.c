@@ -360,8 +360,7 @@ static void answer_now(struct operator_request *request, bool stale) {
      * on disk. */
     bool is_old = stale && request->message->body_case != NOCTUA__REQUEST__BODY_WATCH &&
                   request->message->body_case != NOCTUA__REQUEST__BODY_HELLO;
-    bool reads_disk = is_old && calls->shown_facts != NULL;
-    (reads_disk ? calls->shown_facts : calls->facts)(calls->context, &facts);
+    (is_old ? calls->shown_facts : calls->facts)(calls->context, &facts);
     if (is_old) {
         note_age(request, &facts);
     }

@@ -380,10 +380,6 @@ void operator_selftest_begin(struct operator_request *request, const struct fact
         !make_plan(request, facts->state, &plan)) {
         return;
     }
-    if (calls->selftest == NULL) {
-        request_fail(request, EXIT_CODE_REFUSED, "NOT_SUPPORTED", "this node reads no targets");
-        return;
-    }
     if (kind == NOCTUA__SELFTEST_REQUEST__KIND__PLAN) {
         request_answer(request, &(struct answer){.document = describe_plan(&plan, facts)});
         return;

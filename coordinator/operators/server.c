@@ -23,9 +23,7 @@ void operator_server_settle(struct operator_server *server) {
     void (*closed)(void *) = server->closed;
     void *context = server->closed_context;
     free(server);
-    if (closed != NULL) {
-        closed(context);
-    }
+    closed(context);
 }
 
 void operator_client_close(struct operator_client *client) {

@@ -21,6 +21,8 @@ static struct {
     const struct command *command; /* NULL: a barrier */
     operator_proposed_cb proposed;
     operator_barrier_cb barrier;
+    void (*surveyed)(void *context); /* if set, the server waits for this instead */
+    operator_output_cb output;       /* the same */
     void *context;
 } call;
 
@@ -73,6 +75,52 @@ static bool change(void *context, const char *node, bool add, operator_barrier_c
     return true;
 }
 
+static enum error_code pass(void *context, uint64_t node_id, bool answer, const void *bytes,
+                            size_t size_bytes) {
+    (void)context, (void)node_id, (void)answer, (void)bytes, (void)size_bytes;
+    return ERROR_UNAVAILABLE;
+}
+
+static bool try_messages(void *context, const char *service, operator_tried_cb callback,
+                         void *callback_context) {
+    (void)context, (void)service, (void)callback, (void)callback_context;
+    return false;
+}
+
+static uint32_t test_alarm(void *context, const char *actor, uint64_t for_ms,
+                           struct receiver_answer answers[ALARM_ANSWER_MAX]) {
+    (void)context, (void)actor, (void)for_ms, (void)answers;
+    return 0;
+}
+
+static void survey_names(void *context, uint32_t service, void (*callback)(void *context),
+                         void *callback_context) {
+    (void)context, (void)service;
+    assert(call.context == NULL);
+    call.surveyed = callback;
+    call.context = callback_context;
+}
+
+static const struct whereabouts *find_whereabouts(void *context, uint32_t service,
+                                                  bool wants_fresh) {
+    (void)context, (void)service, (void)wants_fresh;
+    return NULL;
+}
+
+static const struct selftest_report *selftest(void *context, const struct selftest_plan *plan,
+                                              bool begins) {
+    (void)context, (void)plan, (void)begins;
+    return NULL;
+}
+
+static void read_output(void *context, const struct run *run, uint32_t step, uint32_t retries,
+                        operator_output_cb callback, void *callback_context) {
+    (void)context, (void)run, (void)step, (void)retries;
+    assert(call.context == NULL);
+    call.output = callback;
+    call.context = callback_context;
+}
+
 /* A proposal goes into the log as bytes; what can't be written isn't proposed. */
 static enum error_code apply(const struct command *command, enum core_error *ret_result) {
     struct buffer bytes;
@@ -96,6 +144,16 @@ static void complete_all(struct operator_server *server) {
         assert(i < 8);
         void *context = call.context;
         call.context = NULL;
+        if (call.surveyed != NULL) {
+            call.surveyed(context);
+            call.surveyed = NULL;
+            continue;
+        }
+        if (call.output != NULL) {
+            call.output(context, NULL, "restored", false);
+            call.output = NULL;
+            continue;
+        }
         if (call.command == NULL) {
             call.barrier(context, ERROR_OK);
             continue;
@@ -118,10 +176,18 @@ static struct operator_server *make_server(void) {
             .clock = &clock,
             .host = "127.0.0.1",
             .calls = {.facts = facts_now,
+                      .shown_facts = facts_now,
                       .propose = propose,
                       .barrier = wait_for_barrier,
                       .transfer = transfer,
-                      .change = change},
+                      .change = change,
+                      .pass = pass,
+                      .try_messages = try_messages,
+                      .test_alarm = test_alarm,
+                      .survey_names = survey_names,
+                      .find_whereabouts = find_whereabouts,
+                      .selftest = selftest,
+                      .read_output = read_output},
         };
         int rv = uv_loop_init(&loop);
         assert(rv == 0);

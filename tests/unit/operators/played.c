@@ -79,7 +79,20 @@ static void node_read_latch(void *context, uint32_t service, struct latch_wish w
     node.calls[node.call_count++] = (struct call){.looked = callback, .context = callback_context};
 }
 
+static void node_survey_names(void *context, uint32_t service, void (*callback)(void *context),
+                              void *callback_context) {
+    (void)context;
+    (void)service;
+    assert_true(node.call_count < CALL_MAX);
+    node.calls[node.call_count++] =
+        (struct call){.surveyed = callback, .context = callback_context};
+}
+
 static void complete(const struct call *call) {
+    if (call->surveyed != NULL) {
+        call->surveyed(call->context);
+        return;
+    }
     if (call->looked != NULL) {
         call->looked(call->context, NULL, &node.latch);
         return;
@@ -206,9 +219,11 @@ int set_up(void **state) {
                                               .identity = server_identity,
                                               .host = "127.0.0.1",
                                               .calls = {.facts = node_facts,
+                                                        .shown_facts = node_facts,
                                                         .propose = node_propose,
                                                         .barrier = node_barrier,
                                                         .look_at_latch = node_read_latch,
+                                                        .survey_names = node_survey_names,
                                                         .pass = node_pass}};
     if (operator_server_create(&options, &node.server, &error) != ERROR_OK) {
         fail_msg("%s", error.message);

@@ -22,7 +22,8 @@ struct call {
     const struct command *command; /* NULL: a barrier */
     operator_proposed_cb proposed;
     operator_barrier_cb barrier;
-    operator_latch_cb looked; /* of a look at a latch: no barrier */
+    operator_latch_cb looked;        /* of a look at a latch: no barrier */
+    void (*surveyed)(void *context); /* of a survey of names: no barrier */
     void *context;
 };
 

@@ -69,7 +69,7 @@ struct operator_calls {
     void *context;
     void (*facts)(void *context, struct facts *ret);
     /* Like `facts`, for answers that no leader has confirmed. These facts may come from the state
-     * on disk (facts.is_from_disk). If this member is NULL, `facts` is used. */
+     * on disk (facts.is_from_disk). */
     void (*shown_facts)(void *context, struct facts *ret);
     /* `command` stays valid until `callback`. ERROR_NOT_LEADER: not proposed. ERROR_UNKNOWN: it may
      * yet be applied. ERROR_OK: applied with `result` at `index`. */
@@ -88,34 +88,34 @@ struct operator_calls {
     bool (*change)(void *context, const char *node, bool add, operator_barrier_cb callback,
                    void *callback_context);
     /* Sends bytes to another node, whose operator_server_on_passed gets them. ERROR_UNAVAILABLE: no
-     * link to it; ERROR_UNSUPPORTED: its version can't take them. May be NULL. */
+     * link to it; ERROR_UNSUPPORTED: its version can't take them. */
     enum error_code (*pass)(void *context, uint64_t node_id, bool answer, const void *bytes,
                             size_t size_bytes);
-    /* The answer to operator_server_ask_for_page, which was called at `asked_ms`. May be NULL. */
+    /* The answer to operator_server_ask_for_page, which was called at `asked_ms`. */
     void (*hear_page)(void *context, const char *service, uint64_t asked_ms, const char *document);
     /* Sends a test message to each receiver of the spec. Returns false, without a callback, if the
-     * spec has no receiver. May be NULL. */
+     * spec has no receiver. */
     bool (*try_messages)(void *context, const char *service, operator_tried_cb callback,
                          void *callback_context);
-    /* As alarms_test (notify/alarms.h). May be NULL. */
+    /* As alarms_test (notify/alarms.h). */
     uint32_t (*test_alarm)(void *context, const char *actor, uint64_t for_ms,
                            struct receiver_answer answers[ALARM_ANSWER_MAX]);
     /* Reads all that belongs to a service's latch. May be NULL. */
     void (*look_at_latch)(void *context, uint32_t service, struct latch_wish wish,
                           operator_latch_cb callback, void *callback_context);
     /* Judges the service's DNS names afresh, so that facts.names is up to date. The callback comes
-     * within seconds, and never before this call has returned. May be NULL. */
+     * within seconds, and never before this call has returned. */
     void (*survey_names)(void *context, uint32_t service, void (*callback)(void *context),
                          void *callback_context);
     /* Returns what the targets of a service that isn't adopted say about its region, or NULL while
-     * they are being read. Without `wants_fresh`, an old result will do. May be NULL. */
+     * they are being read. Without `wants_fresh`, an old result will do. */
     const struct whereabouts *(*find_whereabouts)(void *context, uint32_t service,
                                                   bool wants_fresh);
     /* Returns the report of the test with the plan's ID, or NULL if there is none. With `begins`,
-     * begins that test instead, or returns NULL if another one runs. May be NULL. */
+     * begins that test instead, or returns NULL if another one runs. */
     const struct selftest_report *(*selftest)(void *context, const struct selftest_plan *plan,
                                               bool begins);
-    /* What this node has of the output of a step's program, as program_read_output. May be NULL. */
+    /* What this node has of the output of a step's program, as program_read_output. */
     void (*read_output)(void *context, const struct run *run, uint32_t step, uint32_t retries,
                         operator_output_cb callback, void *callback_context);
 };
@@ -153,7 +153,7 @@ void operator_server_on_passed(struct operator_server *server, uint64_t from, bo
 /* The link to that node broke. */
 void operator_server_on_link_lost(struct operator_server *server, uint64_t id);
 
-/* Closes all connections; `closed` (may be NULL) comes once, when everything is freed. Proposals
+/* Closes all connections; `closed` comes once, when everything is freed. Proposals
  * under way must complete (with any error) before it does. */
 void operator_server_close(struct operator_server *server, void (*closed)(void *context),
                            void *context);
