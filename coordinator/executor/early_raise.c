@@ -50,7 +50,6 @@ struct request {
 
 struct early_raiser {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     struct request *requests;
     uint32_t busy_count;
 };
@@ -109,7 +108,8 @@ static void send_if_due(struct early_raiser *raiser, uint32_t service, uint32_t 
                         uint32_t region) {
     const struct state *state = poller_state(&raiser->poller);
     const struct service *s = &state->services[service];
-    struct driver *driver = raiser->drivers[state->spec.services[service].capacity[capacity].kind];
+    struct driver *driver =
+        raiser->poller.options.drivers[state->spec.services[service].capacity[capacity].kind];
     struct request *request = find_or_add_request(raiser, s, capacity, region);
     uint64_t now_ms = poller_now_ms(&raiser->poller);
     request->is_wanted = true;
@@ -163,13 +163,10 @@ const char *early_raiser_trouble(const struct early_raiser *raiser, uint32_t ser
     return request == NULL ? "" : request->trouble;
 }
 
-struct early_raiser *early_raiser_create(const struct poller_options *options,
-                                         struct driver *const drivers[TARGET_KIND_COUNT]) {
+struct early_raiser *early_raiser_create(const struct poller_options *options) {
     static const struct poller_ops ops = {.poll = send_due_requests,
                                           .reset = drop_unwanted,
                                           .on_applied = send_due_requests,
                                           .finish = drop_unwanted};
-    struct early_raiser *raiser = poller_create(sizeof *raiser, &ops, options);
-    memcpy(raiser->drivers, drivers, sizeof raiser->drivers);
-    return raiser;
+    return poller_create(sizeof(struct early_raiser), &ops, options);
 }

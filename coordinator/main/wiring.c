@@ -376,39 +376,36 @@ static enum error_code start_observer(struct noctuad *node, struct error *error)
 }
 
 static enum error_code start_pollers(struct noctuad *node, struct error *error) {
-    const struct poller_options options = {.loop = node->loop,
-                                           .clock = node->clock,
-                                           .proposer = {propose, current_state, node},
-                                           .every_ms = node->config.inspect.every_ms};
+    struct poller_options options = {.loop = node->loop,
+                                     .clock = node->clock,
+                                     .proposer = {propose, current_state, node},
+                                     .every_ms = node->config.inspect.every_ms};
     const struct url_client urls = {.loop = node->loop,
                                     .clock = node->clock,
                                     .name_server = node->config.inspect.name_server,
                                     .secrets = node->config.secrets};
-    struct driver *watched[TARGET_KIND_COUNT];
+    memcpy(options.drivers, node->drivers, sizeof options.drivers);
     if (receiver_reach_create(&options, &node->messages, &node->receiver_reach, error) !=
         ERROR_OK) {
         return error->code;
     }
-    node->reach_watch = reach_watch_create(&options, node->drivers);
-    reach_watch_drivers(node->reach_watch, watched);
-    node->inspector = inspector_create(&options, watched);
-    node->fence_watch = fence_watch_create(&options, node->drivers);
-    node->name_watch = name_watch_create(&options, node->drivers);
-    inspector_share_readings(node->inspector, node->name_watch);
-    node->finder = finder_create(&options, node->drivers);
-    node->capacity_watch = capacity_watch_create(&options, watched);
+    node->reach_watch = reach_watch_create(&options);
+    struct poller_options watched = options;
+    reach_watch_drivers(node->reach_watch, watched.drivers);
+    node->name_watch = name_watch_create(&options);
+    node->inspector = inspector_create(&watched, node->name_watch);
+    node->fence_watch = fence_watch_create(&options);
+    node->finder = finder_create(&options);
     node->vcpu_watch = vcpu_watch_create(&options, node->aws);
-    capacity_watch_share_pools(node->capacity_watch, node->vcpu_watch);
+    node->capacity_watch = capacity_watch_create(&watched, node->vcpu_watch);
     /* These drivers aren't wrapped, so that a failed early raise causes no change of leader. */
-    node->early_raiser = early_raiser_create(&options, node->drivers);
-    node->latch_watch = latch_watch_create(&options, node->drivers, node->reach_watch);
-    node->dns_watch = dns_watch_create(&options, node->drivers);
-    node->rehearsal_watch =
-        rehearsal_watch_create(&options, node->drivers, node->config.inspect.rehearses);
-    node->selftest = selftest_create(&options, node->drivers);
+    node->early_raiser = early_raiser_create(&options);
+    node->latch_watch = latch_watch_create(&options, node->reach_watch);
+    node->dns_watch = dns_watch_create(&options);
+    node->rehearsal_watch = rehearsal_watch_create(&options, node->config.inspect.rehearses);
+    node->selftest = selftest_create(&options);
     node->url_watch = url_watch_create(&options, &urls);
-    node->served_watch =
-        served_watch_create(&options, &urls, node->url_watch, node->name_watch, node->drivers);
+    node->served_watch = served_watch_create(&options, &urls, node->url_watch, node->name_watch);
     node->observer.cloudwatch = cloudwatch_checks_create(&options, node->aws, node->entropy);
     node->backup_watch = backup_watch_create(&options, node->aws);
     node->outage_watch = outage_watch_create(&options, node);

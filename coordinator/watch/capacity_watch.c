@@ -55,7 +55,6 @@ struct capacity_reading {
 
 struct capacity_watch {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     struct vcpu_watch *quotas; /* may be NULL */
 
     /* True during the pause between two rounds. A round reads every capacity in every region
@@ -178,7 +177,8 @@ static bool find_next_capacity(struct capacity_watch *watch, const struct spec *
     for (; watch->service < spec->service_count; watch->service++, watch->capacity = 0) {
         const struct spec_service *service = &spec->services[watch->service];
         for (; watch->capacity < service->capacity_count; watch->capacity++, watch->region = 0) {
-            bool has_driver = watch->drivers[service->capacity[watch->capacity].kind] != NULL;
+            bool has_driver =
+                watch->poller.options.drivers[service->capacity[watch->capacity].kind] != NULL;
             for (; watch->region < spec->region_count && has_driver; watch->region++) {
                 if (spec_may_serve(spec, watch->service, watch->region)) {
                     return true;
@@ -208,8 +208,8 @@ static void read_copies(struct capacity_watch *watch) {
     uint32_t rising = capacity_still_raised(service, watch->region);
     watch->asked_epoch = (rising >> watch->capacity & 1) != 0 ? 0 : service->epoch;
     poller_begin_request(&watch->poller);
-    capacity_look(watch->drivers[kind], &watch->target.capacity, CAPACITY_RAISED, eid,
-                  on_copies_read, watch);
+    capacity_look(watch->poller.options.drivers[kind], &watch->target.capacity, CAPACITY_RAISED,
+                  eid, on_copies_read, watch);
 }
 
 /* Clears only those elements of watch->found that hold a reading. The array has room for the
@@ -308,18 +308,14 @@ void capacity_watch_find_facts(const struct capacity_watch *watch, uint32_t serv
     }
 }
 
-void capacity_watch_share_pools(struct capacity_watch *watch, struct vcpu_watch *quotas) {
-    watch->quotas = quotas;
-}
-
 struct capacity_watch *capacity_watch_create(const struct poller_options *options,
-                                             struct driver *const drivers[TARGET_KIND_COUNT]) {
+                                             struct vcpu_watch *quotas) {
     static const struct poller_ops ops = {.poll = read_next_capacity,
                                           .reset = forget_readings,
                                           .on_applied = hurry_if_changed,
                                           .finish = forget_readings};
     struct capacity_watch *watch = poller_create(sizeof *watch, &ops, options);
-    memcpy(watch->drivers, drivers, sizeof watch->drivers);
+    watch->quotas = quotas;
     watch->pause_ms = options->every_ms;
     return watch;
 }

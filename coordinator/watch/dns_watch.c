@@ -89,7 +89,6 @@ struct check_round {
 
 struct dns_watch {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     /* Indexed like the spec's services. An element is NULL if its service hasn't been watched since
      * the current spec was applied. */
     struct watched *services[SERVICE_MAX];
@@ -103,7 +102,7 @@ struct dns_watch {
 };
 
 static struct driver *driver_of(const struct dns_watch *watch, const struct spec_zone *zone) {
-    return watch->drivers[spec_zone_kind(zone)];
+    return watch->poller.options.drivers[spec_zone_kind(zone)];
 }
 
 /* --- what the name servers answer --- */
@@ -459,13 +458,10 @@ static void read_due_services(struct poller *poller) {
     read_checks(watch, due);
 }
 
-struct dns_watch *dns_watch_create(const struct poller_options *options,
-                                   struct driver *const drivers[TARGET_KIND_COUNT]) {
+struct dns_watch *dns_watch_create(const struct poller_options *options) {
     static const struct poller_ops ops = {
         .poll = read_due_services, .reset = forget_findings, .close = forget_findings};
-    struct dns_watch *watch = poller_create(sizeof *watch, &ops, options);
-    memcpy(watch->drivers, drivers, sizeof watch->drivers);
-    return watch;
+    return poller_create(sizeof(struct dns_watch), &ops, options);
 }
 
 void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_facts *ret) {

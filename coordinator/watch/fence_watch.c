@@ -24,7 +24,6 @@ struct watched {
 
 struct fence_watch {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     struct watched services[SERVICE_MAX];
     uint32_t open_count;
     uint64_t next_ms; /* the earliest time for the next usual read */
@@ -80,7 +79,7 @@ static void read_service(struct fence_watch *watch, uint32_t s) {
         if (target.family == FAMILY_ZONE) {
             target.zone.is_background = true;
         }
-        driver_read(watch->drivers[kind], &target, "", on_read, watched);
+        driver_read(watch->poller.options.drivers[kind], &target, "", on_read, watched);
     }
 }
 
@@ -160,10 +159,7 @@ void fence_watch_add_fences(const struct fence_watch *watch, struct policy_input
     }
 }
 
-struct fence_watch *fence_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT]) {
+struct fence_watch *fence_watch_create(const struct poller_options *options) {
     static const struct poller_ops ops = {.poll = read_due_fences, .reset = forget_fences};
-    struct fence_watch *watch = poller_create(sizeof *watch, &ops, options);
-    memcpy(watch->drivers, drivers, sizeof watch->drivers);
-    return watch;
+    return poller_create(sizeof(struct fence_watch), &ops, options);
 }

@@ -46,7 +46,6 @@ struct read {
 
 struct finder {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     struct search *searches[SERVICE_MAX];
     /* A counter that rises when a caller of finder_find wants fresh results and the existing
      * results are too old. Each search stores the value with which it began. A search with an older
@@ -151,7 +150,7 @@ static void begin_read(struct search *search, uint32_t index) {
         kind = spec_zone_kind(&spec->zones[index]);
         target_of_zone(state, search->service, index, &read->target);
     }
-    driver_read(search->finder->drivers[kind], &read->target, "", on_read, read);
+    driver_read(search->finder->poller.options.drivers[kind], &read->target, "", on_read, read);
 }
 
 static void begin_reads(struct search *search) {
@@ -205,7 +204,8 @@ static void ask_next_record(struct search *search) {
     const struct spec_service *spec = spec_of(search);
     for (; search->record < spec->record_count; search->record++) {
         const struct spec_record *record = &spec->records[search->record];
-        struct driver *driver = search->finder->drivers[spec_zone_kind(&spec->zones[record->zone])];
+        struct driver *driver =
+            search->finder->poller.options.drivers[spec_zone_kind(&spec->zones[record->zone])];
         if ((search->found.doubtful_zones >> record->zone & 1) == 0 ||
             text_equal(record->type, "TXT")) {
             continue;
@@ -319,11 +319,8 @@ void finder_raise_epochs(const struct finder *finder, uint64_t epochs[SERVICE_MA
     }
 }
 
-struct finder *finder_create(const struct poller_options *options,
-                             struct driver *const drivers[TARGET_KIND_COUNT]) {
+struct finder *finder_create(const struct poller_options *options) {
     static const struct poller_ops ops = {
         .poll = continue_searches, .reset = forget_searches, .close = forget_searches};
-    struct finder *finder = poller_create(sizeof *finder, &ops, options);
-    memcpy(finder->drivers, drivers, sizeof finder->drivers);
-    return finder;
+    return poller_create(sizeof(struct finder), &ops, options);
 }

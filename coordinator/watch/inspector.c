@@ -25,7 +25,6 @@
 
 struct inspector {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     struct name_watch *names; /* may be NULL */
     /* The CLOCK_BOOTTIME at which the inspector first saw that some service is moving; 0 if none is
      * moving. */
@@ -265,7 +264,8 @@ static void read_target(struct inspector *inspector, const struct state *state) 
         on_target_read(inspector, &silence, NULL);
         return;
     }
-    driver_read(inspector->drivers[kind], &inspector->target, "", on_target_read, inspector);
+    driver_read(inspector->poller.options.drivers[kind], &inspector->target, "", on_target_read,
+                inspector);
 }
 
 /* If a replica set's config has changed, reads that set now, ahead of the regular round over all
@@ -386,10 +386,6 @@ static void hurry_if_unread(struct poller *poller) {
     }
 }
 
-void inspector_share_readings(struct inspector *inspector, struct name_watch *names) {
-    inspector->names = names;
-}
-
 void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_t version) {
     assert(service < SERVICE_MAX);
     if (!inspector->poller.leads ||
@@ -458,11 +454,10 @@ void inspector_stray_zones(const struct inspector *inspector,
     }
 }
 
-struct inspector *inspector_create(const struct poller_options *options,
-                                   struct driver *const drivers[TARGET_KIND_COUNT]) {
+struct inspector *inspector_create(const struct poller_options *options, struct name_watch *names) {
     static const struct poller_ops ops = {
         .poll = read_next_target, .reset = forget_findings, .on_applied = hurry_if_unread};
     struct inspector *inspector = poller_create(sizeof *inspector, &ops, options);
-    memcpy(inspector->drivers, drivers, sizeof inspector->drivers);
+    inspector->names = names;
     return inspector;
 }

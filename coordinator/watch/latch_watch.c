@@ -47,7 +47,6 @@ struct latch_reading {
 
 struct latch_watch {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     const struct reach_watch *reach;
     uint32_t service; /* the index of the service that is being tested */
     struct driver_target target;
@@ -163,7 +162,8 @@ static void on_checks(void *context, const struct error *error, const struct lat
 
 static void read_checks_if_leader(struct latch_watch *watch) {
     if (watch->poller.leads) {
-        latch_read_checks(watch->drivers[KIND_LATCH], &watch->target.latch, on_checks, watch);
+        latch_read_checks(watch->poller.options.drivers[KIND_LATCH], &watch->target.latch,
+                          on_checks, watch);
     } else {
         end_turn(watch);
     }
@@ -204,7 +204,8 @@ static void read_next_latch(struct poller *poller) {
     if (reach_watch_find_latch_test(watch->reach, watch->service) != NULL) {
         read_checks_if_leader(watch);
     } else {
-        driver_test_write(watch->drivers[KIND_LATCH], &watch->target, on_writable, watch);
+        driver_test_write(watch->poller.options.drivers[KIND_LATCH], &watch->target, on_writable,
+                          watch);
     }
 }
 
@@ -295,8 +296,8 @@ static void on_survey_writable(void *context, const struct error *error, const c
         return;
     }
     (void)TEXT_COPY(survey->found.write_error, denial != NULL ? denial : "");
-    latch_read_checks(survey->watch->drivers[KIND_LATCH], &survey->target.latch, on_survey_checks,
-                      survey);
+    latch_read_checks(survey->watch->poller.options.drivers[KIND_LATCH], &survey->target.latch,
+                      on_survey_checks, survey);
 }
 
 /* Receives the result of reading the latch's S3 object. If the bucket is missing, or this node may
@@ -313,14 +314,14 @@ static void on_survey_object(void *context, const struct error *error,
     }
     if (error == NULL) {
         survey->found.object = *reading;
-        driver_test_write(survey->watch->drivers[KIND_LATCH], &survey->target, on_survey_writable,
-                          survey);
+        driver_test_write(survey->watch->poller.options.drivers[KIND_LATCH], &survey->target,
+                          on_survey_writable, survey);
         return;
     }
     (void)snprintf(is_missing ? survey->found.no_bucket : survey->found.write_error, REASON_SIZE,
                    "%s", error->message);
-    latch_read_checks(survey->watch->drivers[KIND_LATCH], &survey->target.latch, on_survey_checks,
-                      survey);
+    latch_read_checks(survey->watch->poller.options.drivers[KIND_LATCH], &survey->target.latch,
+                      on_survey_checks, survey);
 }
 
 static void continue_survey(struct survey *survey);
@@ -354,13 +355,15 @@ static void continue_survey(struct survey *survey) {
     const struct spec_service *spec = &state->spec.services[service];
     if (survey->zone < spec->zone_count) {
         target_of_zone(state, service, survey->zone, &survey->target);
-        driver_read(survey->watch->drivers[spec_zone_kind(&spec->zones[survey->zone])],
-                    &survey->target, "", on_survey_zone, survey);
+        driver_read(
+            survey->watch->poller.options.drivers[spec_zone_kind(&spec->zones[survey->zone])],
+            &survey->target, "", on_survey_zone, survey);
         return;
     }
     survey->found.zone_count = spec->zone_count;
     target_of_latch(state, service, spec->home, &survey->target);
-    driver_read(survey->watch->drivers[KIND_LATCH], &survey->target, "", on_survey_object, survey);
+    driver_read(survey->watch->poller.options.drivers[KIND_LATCH], &survey->target, "",
+                on_survey_object, survey);
 }
 
 void latch_watch_survey(struct latch_watch *watch, uint32_t service, struct latch_wish wish,
@@ -383,11 +386,9 @@ static void forget_readings(struct poller *poller) {
 }
 
 struct latch_watch *latch_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT],
                                        const struct reach_watch *reach) {
     static const struct poller_ops ops = {.poll = read_next_latch, .reset = forget_readings};
     struct latch_watch *watch = poller_create(sizeof *watch, &ops, options);
-    memcpy(watch->drivers, drivers, sizeof watch->drivers);
     watch->reach = reach;
     return watch;
 }

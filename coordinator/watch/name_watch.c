@@ -48,7 +48,6 @@ struct waiter {
 
 struct name_watch {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     struct watched *zones[SERVICE_MAX][ZONE_MAX]; /* NULL until the zone is first read */
     struct waiter *waiters;
 };
@@ -99,8 +98,8 @@ static struct watched *watch_zone(struct name_watch *watch, uint32_t service, ui
 
 static struct driver *driver_of(const struct watched *watched) {
     const struct spec *spec = &poller_state(&watched->watch->poller)->spec;
-    return watched->watch
-        ->drivers[spec_zone_kind(&spec->services[watched->service].zones[watched->zone])];
+    return watched->watch->poller.options
+        .drivers[spec_zone_kind(&spec->services[watched->service].zones[watched->zone])];
 }
 
 static void keep_findings(struct name_findings **kept, const struct name_findings *findings) {
@@ -280,11 +279,8 @@ static void forget_findings(struct poller *poller) {
     wake_waiters(watch);
 }
 
-struct name_watch *name_watch_create(const struct poller_options *options,
-                                     struct driver *const drivers[TARGET_KIND_COUNT]) {
+struct name_watch *name_watch_create(const struct poller_options *options) {
     static const struct poller_ops ops = {
         .poll = poller_follow_spec, .reset = forget_findings, .close = forget_findings};
-    struct name_watch *watch = poller_create(sizeof *watch, &ops, options);
-    memcpy(watch->drivers, drivers, sizeof watch->drivers);
-    return watch;
+    return poller_create(sizeof(struct name_watch), &ops, options);
 }

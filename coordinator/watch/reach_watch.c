@@ -42,7 +42,6 @@ struct watched_driver {
 
 struct reach_watch {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     struct watched_driver watched[TARGET_KIND_COUNT];
     struct target_path *paths;
     uint64_t zone_tested_ms;   /* when the last test of a zone began */
@@ -146,7 +145,7 @@ static enum target_kind kind_of(const struct driver *driver) {
 
 static struct driver *real_driver(const struct driver *driver) {
     const struct watched_driver *watched = (const struct watched_driver *)driver;
-    return watched->watch->drivers[watched->kind];
+    return watched->watch->poller.options.drivers[watched->kind];
 }
 
 static void forward_read(struct driver *driver, const struct driver_target *target,
@@ -204,7 +203,7 @@ static const struct driver_ops *forwarding_ops(const struct driver *real) {
 
 void reach_watch_drivers(struct reach_watch *watch, struct driver *ret[TARGET_KIND_COUNT]) {
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
-        struct driver *real = watch->drivers[kind];
+        struct driver *real = watch->poller.options.drivers[kind];
         watch->watched[kind] = (struct watched_driver){{forwarding_ops(real)}, watch, kind};
         /* Don't wrap the driver for replica sets. Each node already probes the sets' members
          * (probe/mongo.h), so it knows whether it can reach them without watching these
@@ -284,8 +283,8 @@ static void on_test_capacity(void *context, const struct error *error,
 
 static void begin_test(struct reach_watch *watch, const struct state *state,
                        struct target_path *tested) {
-    assert(!tested->route.is_busy && watch->drivers[tested->kind] != NULL);
-    struct driver *driver = watch->drivers[tested->kind];
+    assert(!tested->route.is_busy && watch->poller.options.drivers[tested->kind] != NULL);
+    struct driver *driver = watch->poller.options.drivers[tested->kind];
     struct request *request = copy_request(&(struct request){watch, .path_id = tested->route.id});
     struct driver_target target;
     path_test_target(state, tested, &target);
@@ -335,7 +334,7 @@ static struct target_path *choose_next_test(const struct reach_watch *watch,
     for (struct target_path *listed = watch->paths; listed != NULL; listed = listed->next) {
         const struct reach_record *route = &listed->route;
         if (target_kinds[listed->kind].is_rationed != rationed || route->is_busy ||
-            watch->drivers[listed->kind] == NULL || !is_in_use(state, listed)) {
+            watch->poller.options.drivers[listed->kind] == NULL || !is_in_use(state, listed)) {
             continue;
         }
         if (route->kind == ROUTE_CAPACITY &&
@@ -373,7 +372,7 @@ static void note_silence(struct reach_watch *watch, struct target_path *listed) 
     uint64_t answered_ms = target_kinds[listed->kind].is_rationed ? watch->zone_answered_ms : 0;
     if (listed->route.kind == ROUTE_CAPACITY) {
         const char *region = poller_state(&watch->poller)->spec.regions[listed->route.region].name;
-        answered_ms = capacity_queue_moved_ms(watch->drivers[listed->kind], region);
+        answered_ms = capacity_queue_moved_ms(watch->poller.options.drivers[listed->kind], region);
     }
     uint64_t quiet_ms = now_ms - answered_ms;
     if (quiet_ms >= REACH_SILENT_MS) {
@@ -519,11 +518,8 @@ static void free_paths(struct poller *poller) {
     path_list_free(((struct reach_watch *)poller)->paths);
 }
 
-struct reach_watch *reach_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT]) {
+struct reach_watch *reach_watch_create(const struct poller_options *options) {
     static const struct poller_ops ops = {
         .poll = run_due_tests, .on_applied = hurry_for_rule, .finish = free_paths};
-    struct reach_watch *watch = poller_create(sizeof *watch, &ops, options);
-    memcpy(watch->drivers, drivers, sizeof watch->drivers);
-    return watch;
+    return poller_create(sizeof(struct reach_watch), &ops, options);
 }

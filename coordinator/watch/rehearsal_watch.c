@@ -51,14 +51,13 @@ struct rehearsed {
 
 struct rehearsal_watch {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     struct rehearsed *first;
     uint32_t request_count;
     bool may_write;
 };
 
 static struct driver *driver_of(const struct rehearsed *it) {
-    return it->watch->drivers[spec_zone_kind(&it->zone)];
+    return it->watch->poller.options.drivers[spec_zone_kind(&it->zone)];
 }
 
 static bool is_own(const struct rehearsed *it) {
@@ -394,12 +393,10 @@ static void forget_zones(struct poller *poller) {
 }
 
 struct rehearsal_watch *rehearsal_watch_create(const struct poller_options *options,
-                                               struct driver *const drivers[TARGET_KIND_COUNT],
                                                bool may_write) {
     static const struct poller_ops ops = {
         .poll = rehearse_due_zones, .reset = forget_zones, .close = forget_zones};
     struct rehearsal_watch *watch = poller_create(sizeof *watch, &ops, options);
-    memcpy(watch->drivers, drivers, sizeof watch->drivers);
     watch->may_write = may_write;
     return watch;
 }

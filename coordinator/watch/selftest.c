@@ -412,13 +412,10 @@ static void forget_tests(struct poller *poller) {
     test->is_running = false;
 }
 
-struct selftest *selftest_create(const struct poller_options *options,
-                                 struct driver *const drivers[TARGET_KIND_COUNT]) {
+struct selftest *selftest_create(const struct poller_options *options) {
     static const struct poller_ops ops = {
         .poll = poll_test, .reset = forget_tests, .close = selftest_cancel_queries};
-    struct selftest *test = poller_create(sizeof *test, &ops, options);
-    memcpy(test->drivers, drivers, sizeof test->drivers);
-    return test;
+    return poller_create(sizeof(struct selftest), &ops, options);
 }
 
 /* Clears any earlier failure to fetch the list of the zone's name servers. That failure may be out

@@ -146,7 +146,8 @@ static void on_object_read(void *context, const struct error *error,
                                              .deadline_boottime_ms =
                                                  poller_now_ms(&test->poller) + SEND_WITHIN_MS};
         poller_begin_request(&test->poller);
-        driver_send(test->drivers[KIND_LATCH], &target, &change, on_object_sent, test);
+        driver_send(test->poller.options.drivers[KIND_LATCH], &target, &change, on_object_sent,
+                    test);
     }
 }
 
@@ -154,7 +155,7 @@ void selftest_check_latch(struct selftest *test) {
     if (test->must_send) {
         const struct driver_target target = timer_target(test);
         poller_begin_request(&test->poller);
-        driver_read(test->drivers[KIND_LATCH], &target, "", on_object_read, test);
+        driver_read(test->poller.options.drivers[KIND_LATCH], &target, "", on_object_read, test);
         return;
     }
     if (test->plan.timer[0] == '\0' || test->latch_phase == LATCH_IS_RESET) {

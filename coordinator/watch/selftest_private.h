@@ -29,7 +29,6 @@ struct asked_server {
 
 struct selftest {
     struct poller poller;
-    struct driver *drivers[TARGET_KIND_COUNT];
     /* reports[0] belongs to the current or latest test. Older reports are kept for clients that
      * haven't fetched them yet. */
     struct selftest_report reports[REPORT_MAX];
@@ -69,7 +68,7 @@ struct selftest {
 };
 
 static inline struct driver *selftest_driver_of(const struct selftest *test) {
-    return test->drivers[spec_zone_kind(&test->plan.zone)];
+    return test->poller.options.drivers[spec_zone_kind(&test->plan.zone)];
 }
 
 /* --- selftest.c --- */

@@ -60,7 +60,6 @@ struct served_watch {
     struct url_client client;
     const struct url_watch *regions;
     const struct name_watch *names;
-    struct driver *drivers[TARGET_KIND_COUNT];
     struct watched *services[SERVICE_MAX]; /* NULL until a service is first watched */
     uint32_t round_count;
 };
@@ -244,7 +243,7 @@ static void ask_next_record(struct watched *watched) {
         const struct spec_record *record = &spec->records[round->record];
         if (is_wanted(watched, record, URL_IPV4) || is_wanted(watched, record, URL_IPV6)) {
             struct driver *driver =
-                watched->watch->drivers[spec_zone_kind(&spec->zones[record->zone])];
+                watched->watch->poller.options.drivers[spec_zone_kind(&spec->zones[record->zone])];
             watched->watch->round_count++;
             round->query =
                 zone_query_record(driver, &state_of(watched)->spec, watched->service, round->record,
@@ -408,17 +407,13 @@ static void close_watch(struct poller *poller) {
 struct served_watch *served_watch_create(const struct poller_options *options,
                                          const struct url_client *client,
                                          const struct url_watch *regions,
-                                         const struct name_watch *names,
-                                         struct driver *const drivers[TARGET_KIND_COUNT]) {
+                                         const struct name_watch *names) {
     static const struct poller_ops ops = {
         .poll = begin_due_rounds, .reset = forget_results, .close = close_watch};
     struct served_watch *watch = poller_create(sizeof *watch, &ops, options);
     watch->client = *client;
     watch->regions = regions;
     watch->names = names;
-    for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
-        watch->drivers[kind] = drivers[kind];
-    }
     return watch;
 }
 

@@ -60,7 +60,6 @@ struct played_proposal {
 /* One driver for every kind of target. */
 #define SCENE_DRIVERS(scene)                                                                       \
     { SAME_THREE(&(scene)->driver), SAME_THREE(&(scene)->driver), &(scene)->driver }
-#define SCENE_DRIVER_LIST(scene) ((struct driver *const[TARGET_KIND_COUNT])SCENE_DRIVERS(scene))
 #define SAME_THREE(driver) driver, driver, driver
 _Static_assert(TARGET_KIND_COUNT == 7, "so many");
 

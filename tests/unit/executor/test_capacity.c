@@ -423,8 +423,9 @@ static void expect_peak(struct scene *scene, const struct capacity_seen *seen, u
         .clock = &scene->clock,
         .proposer = scene->proposer,
         .every_ms = 60000,
+        .drivers = SCENE_DRIVERS(scene),
     };
-    struct capacity_watch *watch = capacity_watch_create(&options, SCENE_DRIVER_LIST(scene));
+    struct capacity_watch *watch = capacity_watch_create(&options, NULL);
     scene_begin_poller(scene, POLLER(watch));
     for (uint32_t i = 0; i < 1000 && scene->request_count == 0; i++) {
         (void)uv_run(&scene->loop, UV_RUN_ONCE);

@@ -43,8 +43,8 @@ static struct group *begin(void) {
     static const struct clock clock = {tell_time, tell_time, NULL};
     struct group *group = play_open(WITH_COPIES);
     struct spec_service *spec = &group->state->spec.services[0];
-    struct driver *drivers[TARGET_KIND_COUNT] = {NULL};
-    drivers[spec->capacity[0].kind] = &driver;
+    struct poller_options options = {.clock = &clock, .proposer.state = tell_state};
+    options.drivers[spec->capacity[0].kind] = &driver;
     spec->policy.prepare = PREPARE_SUSPECTED;
     spec->capacity[0].has_standby = true;
     spec->capacity[0].replicas = 12;
@@ -52,8 +52,7 @@ static struct group *begin(void) {
     assert_false(play_lead(group, 5));
     committed = group->state;
     assert_int_equal(early_raise_regions(committed, 0), BIT(WEST));
-    raiser = early_raiser_create(
-        &(struct poller_options){.clock = &clock, .proposer.state = tell_state}, drivers);
+    raiser = early_raiser_create(&options);
     poller_begin(POLLER(raiser), &(struct poller_schedule){.pace = POLL_WITH_REPORT});
     poller_lead(POLLER(raiser), true, 1);
     return group;

@@ -149,8 +149,9 @@ static void inspect(struct scene *scene, struct inspection *ret_zone,
         .clock = &scene->clock,
         .proposer = {.state = state_of, .context = &looking},
         .every_ms = 60000,
+        .drivers = SCENE_DRIVERS(scene),
     };
-    looking.inspector = inspector_create(&options, SCENE_DRIVER_LIST(scene));
+    looking.inspector = inspector_create(&options, NULL);
     scene_begin_poller(scene, POLLER(looking.inspector));
     for (int reads = 0; reads < 2;) {
         (void)uv_run(&scene->loop, UV_RUN_ONCE);
@@ -189,8 +190,9 @@ TEST(test_a_silent_bucket_is_asked_once_in_a_round, setup_two_buckets, teardown_
         .clock = &scene->clock,
         .proposer = {.state = state_of, .context = &looking},
         .every_ms = 60000,
+        .drivers = SCENE_DRIVERS(scene),
     };
-    looking.inspector = inspector_create(&options, SCENE_DRIVER_LIST(scene));
+    looking.inspector = inspector_create(&options, NULL);
     scene_begin_poller(scene, POLLER(looking.inspector));
     while (inspector_find(looking.inspector, "mail", LATCH_NAME) == NULL) {
         (void)uv_run(&scene->loop, UV_RUN_ONCE);

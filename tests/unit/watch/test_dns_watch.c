@@ -62,13 +62,13 @@ TEST(test_many_outages_take_turns_with_the_other_services) {
     static const struct zone_ops zone_ops;
     static const struct driver_ops ops = {.zone = &zone_ops};
     struct zone_driver zones = {.driver.ops = &ops, .lookup.address = "127.0.0.1:53"};
-    struct driver *const drivers[TARGET_KIND_COUNT] = {SAME_THREE(&zones.driver),
-                                                       SAME_THREE(&zones.driver)};
-    const struct poller_options options = {.loop = &scene.loop,
-                                           .clock = &scene.clock,
-                                           .proposer = scene.proposer,
-                                           .every_ms = EVERY_MS};
-    struct dns_watch *watch = dns_watch_create(&options, drivers);
+    const struct poller_options options = {
+        .loop = &scene.loop,
+        .clock = &scene.clock,
+        .proposer = scene.proposer,
+        .every_ms = EVERY_MS,
+        .drivers = {SAME_THREE(&zones.driver), SAME_THREE(&zones.driver)}};
+    struct dns_watch *watch = dns_watch_create(&options);
     scene_begin_poller(&scene, POLLER(watch));
     for (int i = 0; i < 12; i++) {
         tick(&scene, watch);
@@ -117,12 +117,12 @@ static void open_own_zone(uint32_t count) {
     spec_make_zone_own(&own.scene.group.state->spec.services[0].zones[0]);
     own.zones = (struct zone_driver){.driver.ops = &ops};
     zone_lookup_init(&own.zones.lookup, &own.scene.loop, "zone", true);
-    struct driver *const drivers[TARGET_KIND_COUNT] = {[KIND_RFC2136] = &own.zones.driver};
     const struct poller_options options = {.loop = &own.scene.loop,
                                            .clock = &own.scene.clock,
                                            .proposer = own.scene.proposer,
-                                           .every_ms = EVERY_MS};
-    own.watch = dns_watch_create(&options, drivers);
+                                           .every_ms = EVERY_MS,
+                                           .drivers = {[KIND_RFC2136] = &own.zones.driver}};
+    own.watch = dns_watch_create(&options);
     server_count = count;
     scene_begin_poller(&own.scene, POLLER(own.watch));
 }

@@ -25,8 +25,9 @@ static int begin(void **state) {
     const struct poller_options options = {.loop = &scene.loop,
                                            .clock = &scene.clock,
                                            .proposer = {.state = state_of},
-                                           .every_ms = EVERY_MS};
-    watch = fence_watch_create(&options, SCENE_DRIVER_LIST(&scene));
+                                           .every_ms = EVERY_MS,
+                                           .drivers = SCENE_DRIVERS(&scene)};
+    watch = fence_watch_create(&options);
     scene.holds_background = true;
     poller_begin(POLLER(watch), &(struct poller_schedule){.pace = POLL_WITH_REPORT});
     poller_lead(POLLER(watch), true, scene.group.term);

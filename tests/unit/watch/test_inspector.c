@@ -24,8 +24,9 @@ static void begin(struct looking *looking, struct scene *scene) {
         .clock = &scene->clock,
         .proposer = {.state = state_of, .context = looking},
         .every_ms = EVERY_MS,
+        .drivers = SCENE_DRIVERS(scene),
     };
-    looking->inspector = inspector_create(&options, SCENE_DRIVER_LIST(scene));
+    looking->inspector = inspector_create(&options, NULL);
     assert_non_null(looking->inspector);
     scene_begin_poller(scene, POLLER(looking->inspector));
     scene_turn(scene);

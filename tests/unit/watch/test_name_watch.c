@@ -31,13 +31,14 @@ static const struct state *state_of(void *context) {
 
 static void begin(struct scene *scene) {
     static const struct driver_ops ops = {.read = read_zone};
-    const struct poller_options options = {
-        .loop = &scene->loop, .clock = &scene->clock, .proposer = {.state = state_of}};
+    const struct poller_options options = {.loop = &scene->loop,
+                                           .clock = &scene->clock,
+                                           .proposer = {.state = state_of},
+                                           .drivers = {[KIND_ROUTE53] = &test.driver.driver}};
     memset(&test, 0, sizeof test);
     test.scene = scene;
     test.driver.driver.ops = &ops;
-    struct driver *drivers[TARGET_KIND_COUNT] = {[KIND_ROUTE53] = &test.driver.driver};
-    test.watch = name_watch_create(&options, drivers);
+    test.watch = name_watch_create(&options);
     scene_begin_poller(scene, POLLER(test.watch));
 }
 

@@ -15,7 +15,7 @@ static struct {
     struct clock clock;
     struct driver driver, latch;
     struct reach_watch *watch;
-    struct driver *drivers[TARGET_KIND_COUNT], *watched[TARGET_KIND_COUNT];
+    struct driver *watched[TARGET_KIND_COUNT];
     struct report report;
 
     struct error failure; /* of every request; OK: none */
@@ -113,12 +113,13 @@ static void begin(struct spec *spec) {
     free(spec);
     node.clock = (struct clock){.boottime_ms = boottime_ms};
     node.driver.ops = &played_ops;
-    const struct poller_options options = {
-        .clock = &node.clock, .proposer = {.state = state_of}, .every_ms = EVERY_MS};
+    struct poller_options options = {.clock = &node.clock,
+                                     .proposer = {.state = state_of},
+                                     .every_ms = EVERY_MS,
+                                     .drivers = SCENE_DRIVERS(&node)};
     node.latch.ops = &played_latch;
-    memcpy(node.drivers, SCENE_DRIVER_LIST(&node), sizeof node.drivers);
-    node.drivers[KIND_LATCH] = &node.latch;
-    node.watch = reach_watch_create(&options, node.drivers);
+    options.drivers[KIND_LATCH] = &node.latch;
+    node.watch = reach_watch_create(&options);
     poller_begin(POLLER(node.watch),
                  &(struct poller_schedule){.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT});
     assert_non_null(node.watch);
@@ -223,9 +224,7 @@ TEST(test_a_latch_that_may_not_be_written, WATCHED) {
 
 /* Runs a follower's latch watch through all services once. Returns the latches it can't write. */
 static uint64_t watch_latches_once(void) {
-    const struct poller_options options = {
-        .clock = &node.clock, .proposer = {.state = state_of}, .every_ms = EVERY_MS};
-    struct latch_watch *latches = latch_watch_create(&options, node.drivers, node.watch);
+    struct latch_watch *latches = latch_watch_create(&POLLER(node.watch)->options, node.watch);
     poller_begin(POLLER(latches),
                  &(struct poller_schedule){.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT});
     for (uint32_t s = 0; s < node.group.state->spec.service_count; s++) {

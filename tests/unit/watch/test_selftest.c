@@ -151,15 +151,16 @@ static const struct selftest_report *begin(struct scene *scene, enum flaw flaw) 
     static const struct zone_ops zone_ops = {.name_servers = name_servers};
     static const struct driver_ops ops = {
         .read = read_zone, .send = send_change, .zone = &zone_ops};
-    const struct poller_options options = {
-        .loop = &scene->loop, .clock = &scene->clock, .proposer = {.state = state_of}};
+    const struct poller_options options = {.loop = &scene->loop,
+                                           .clock = &scene->clock,
+                                           .proposer = {.state = state_of},
+                                           .drivers = {[KIND_ROUTE53] = &test.driver.driver}};
     memset(&test, 0, sizeof test);
     test.scene = scene;
     test.flaw = flaw;
     test.driver =
         (struct zone_driver){{&ops}, {.loop = &scene->loop, .port = 53, .of_zones = true}};
-    struct driver *drivers[TARGET_KIND_COUNT] = {[KIND_ROUTE53] = &test.driver.driver};
-    test.selftest = selftest_create(&options, drivers);
+    test.selftest = selftest_create(&options);
     scene_begin_poller(scene, POLLER(test.selftest));
     return selftest_begin(
         test.selftest,

@@ -36,7 +36,8 @@ static void begin(struct scene *scene, int status) {
     const struct poller_options options = {.loop = &scene->loop,
                                            .clock = &scene->clock,
                                            .proposer = {.state = state_of},
-                                           .every_ms = EVERY_MS};
+                                           .every_ms = EVERY_MS,
+                                           .drivers = SCENE_DRIVERS(scene)};
     const struct url_client client = {
         .loop = &scene->loop, .clock = &scene->clock, .name_server = "127.0.0.1:1"};
     struct spec_public_url *url = &scene->group.state->spec.services[0].public_url;
@@ -47,8 +48,7 @@ static void begin(struct scene *scene, int status) {
     *url = (struct spec_public_url){.host = "127.0.0.1", .expect = {{200, 200}}, .expect_count = 1};
     (void)TEXT_COPY(url->url, test.server.url);
     test.regions = url_watch_create(&options, &client);
-    test.users =
-        served_watch_create(&options, &client, test.regions, NULL, SCENE_DRIVER_LIST(scene));
+    test.users = served_watch_create(&options, &client, test.regions, NULL);
     poller_begin(POLLER(test.regions),
                  &(struct poller_schedule){.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT});
     poller_begin(POLLER(test.users),

@@ -12,10 +12,8 @@
 
 struct early_raiser;
 
-/* Creates the poller (poller/poller.h) that scales up standbys before a failover is decided. The
- * caller closes the drivers. */
-struct early_raiser *early_raiser_create(const struct poller_options *options,
-                                         struct driver *const drivers[TARGET_KIND_COUNT]);
+/* Creates the poller (poller/poller.h) that scales up standbys before a failover is decided. */
+struct early_raiser *early_raiser_create(const struct poller_options *options);
 
 /* Returns a message that says why the last request to scale up this capacity (workload) failed.
  * Only requests made since the active region last became suspect count. Returns "" if none of them

@@ -21,7 +21,9 @@
 #include "base/clock.h"
 #include "core/features.h"
 #include "core/proposer.h"
+#include "core/spec.h"
 
+struct driver;
 struct poller;
 
 /* Converts a pointer to the structure of a periodic reading (such as struct inspector) into a
@@ -49,6 +51,7 @@ struct poller_options {
     const struct clock *clock;
     struct proposer proposer;
     uint64_t every_ms; /* how often each thing is read: `inspect.every` of the configuration */
+    struct driver *drivers[TARGET_KIND_COUNT]; /* the poller's owner closes them */
 };
 
 /* Where and when `poll` is called. */

@@ -16,13 +16,11 @@
 struct capacity_watch;
 
 /* Creates the poller (poller/poller.h) that counts each service's pods, tasks or instances. The
- * poller also counts them again as soon as a move's step has finished scaling them. The caller
- * closes the drivers. */
+ * poller also counts them again as soon as a move's step has finished scaling them. Whenever
+ * it reads a workload (such as an ECS service), it asks `quotas` to read the AWS vCPU quota that
+ * limits that workload. `quotas` may be NULL. */
 struct capacity_watch *capacity_watch_create(const struct poller_options *options,
-                                             struct driver *const drivers[TARGET_KIND_COUNT]);
-/* Connects the two pollers: from now on, whenever `watch` reads a workload (such as an ECS
- * service), it asks `quotas` to read the AWS vCPU quota that limits that workload. */
-void capacity_watch_share_pools(struct capacity_watch *watch, struct vcpu_watch *quotas);
+                                             struct vcpu_watch *quotas);
 /* Fills in `ret` with the latest reading of one capacity (a workload such as an ECS service) in one
  * region. `service`, `capacity` and `region` are indexes in the current spec. ret->read_ms is 0 if
  * this node isn't the leader, or has no reading under the current spec. */

@@ -13,9 +13,8 @@
 struct fence_watch;
 
 /* Creates the poller (poller/poller.h). It reads each fence twice in options->every_ms, which
- * leaves time for an election. The caller closes the drivers. */
-struct fence_watch *fence_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT]);
+ * leaves time for an election. */
+struct fence_watch *fence_watch_create(const struct poller_options *options);
 /* Call this on every node that finds a leader again after an absence, in which the group may have
  * been replaced. If the node leads now or soon, it reads all fences at once. */
 void fence_watch_note_return(struct fence_watch *watch);

@@ -11,10 +11,8 @@
 
 struct finder;
 
-/* Creates the poller (poller/poller.h) that finds out where services run before their adoption. The
- * caller closes the drivers. */
-struct finder *finder_create(const struct poller_options *options,
-                             struct driver *const drivers[TARGET_KIND_COUNT]);
+/* Creates the poller (poller/poller.h) that finds out where services run before their adoption. */
+struct finder *finder_create(const struct poller_options *options);
 
 /* Returns what the service's targets (zones, replica set and latch) show about the region in which
  * the service runs. Returns NULL while the targets are still being read; the caller should then

@@ -73,11 +73,8 @@ struct inspector;
 
 /* Creates the poller (poller/poller.h). The poller reads all targets in a round, and pauses for
  * options->every_ms between two rounds. But it reads a service's targets soon after the service has
- * moved or was adopted. The caller closes the drivers. */
-struct inspector *inspector_create(const struct poller_options *options,
-                                   struct driver *const drivers[TARGET_KIND_COUNT]);
-/* Makes the inspector pass each reading of a zone on to the name watch. */
-void inspector_share_readings(struct inspector *inspector, struct name_watch *names);
+ * moved or was adopted. Each reading of a zone is passed on to `names`, unless that is NULL. */
+struct inspector *inspector_create(const struct poller_options *options, struct name_watch *names);
 /* Tells the inspector which version of the MongoDB config a majority of the members of the
  * service's replica set have. Call this each second. When the version changes, the inspector reads
  * the set's fence at once. */

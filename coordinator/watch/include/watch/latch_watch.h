@@ -48,9 +48,8 @@ struct latch_survey_result {
 
 struct latch_watch;
 
-/* Creates the poller (poller/poller.h). The caller closes the drivers. */
+/* Creates the poller (poller/poller.h). */
 struct latch_watch *latch_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT],
                                        const struct reach_watch *reach);
 /* Returns a bitmask, by index in the spec, of the services whose latch object this node couldn't
  * write in its last test. */

@@ -15,10 +15,9 @@
 
 struct name_watch;
 
-/* Creates the poller (poller/poller.h) that collects warnings about DNS names. The caller closes
- * the drivers. In all functions below, `service` and `zone` are indexes in the spec. */
-struct name_watch *name_watch_create(const struct poller_options *options,
-                                     struct driver *const drivers[TARGET_KIND_COUNT]);
+/* Creates the poller (poller/poller.h) that collects warnings about DNS names. In all functions
+ * below, `service` and `zone` are indexes in the spec. */
+struct name_watch *name_watch_create(const struct poller_options *options);
 
 /* Sets target->listing, so that a read of `target` also returns the zone listing that
  * name_watch_take needs. */

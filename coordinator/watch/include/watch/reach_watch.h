@@ -29,10 +29,8 @@
 
 struct reach_watch;
 
-/* Creates the poller (poller/poller.h). Run the poller each second; nothing else starts a test. The
- * caller closes the drivers. */
-struct reach_watch *reach_watch_create(const struct poller_options *options,
-                                       struct driver *const drivers[TARGET_KIND_COUNT]);
+/* Creates the poller (poller/poller.h). Run the poller each second; nothing else starts a test. */
+struct reach_watch *reach_watch_create(const struct poller_options *options);
 
 /* Fills `ret` with wrapper drivers. Each forwards its requests to the real driver, and tells the
  * watch whether they succeeded. The wrappers have no `prepare` or `close` function. */

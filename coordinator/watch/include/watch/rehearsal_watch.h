@@ -12,10 +12,8 @@
 
 struct rehearsal_watch;
 
-/* Creates the poller (poller/poller.h). Unless `may_write` is true, it only checks signatures. The
- * caller closes the drivers. */
+/* Creates the poller (poller/poller.h). Unless `may_write` is true, it only checks signatures. */
 struct rehearsal_watch *rehearsal_watch_create(const struct poller_options *options,
-                                               struct driver *const drivers[TARGET_KIND_COUNT],
                                                bool may_write);
 /* Fills in the findings about each zone of the service with this index in the spec. */
 void rehearsal_watch_find(const struct rehearsal_watch *watch, uint32_t service,

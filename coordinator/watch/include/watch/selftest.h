@@ -14,10 +14,8 @@
 
 struct selftest;
 
-/* Creates the poller (poller/poller.h) that runs `noctuactl selftest`. The caller closes the
- * drivers. */
-struct selftest *selftest_create(const struct poller_options *options,
-                                 struct driver *const drivers[TARGET_KIND_COUNT]);
+/* Creates the poller (poller/poller.h) that runs `noctuactl selftest`. */
+struct selftest *selftest_create(const struct poller_options *options);
 
 /* Begins a test, and returns its report. Returns NULL while another test runs. */
 const struct selftest_report *selftest_begin(struct selftest *test,

@@ -14,12 +14,11 @@
 struct served_watch;
 
 /* Creates the poller (poller/poller.h) that tests whether users are being served. `client` is
- * copied. The caller closes the drivers. */
+ * copied. */
 struct served_watch *served_watch_create(const struct poller_options *options,
                                          const struct url_client *client,
                                          const struct url_watch *regions,
-                                         const struct name_watch *names,
-                                         struct driver *const drivers[TARGET_KIND_COUNT]);
+                                         const struct name_watch *names);
 /* Fills in `ret` with the result of the latest test of whether a service's users are being served.
  * `service` is an index in the spec. A result is discarded when the spec, the leader, the service's
  * epoch (move number) or its active region changes, and when an outage begins or ends. So the
