@@ -2,10 +2,8 @@
  * alarms and everything else that people see are derived. */
 #include "main/node.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "base/allocate.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "core/capacity.h"
@@ -279,38 +277,10 @@ void node_disk_facts(void *context, const struct state *on_disk, struct facts *r
 
 /* --- a fresh reading of a latch, for `noctuactl dns prepare` --- */
 
-struct latch_question {
-    operator_latch_cb callback;
-    void *context;
-};
-
-static void on_latch_read(void *context, const struct error *error,
-                          const struct latch_survey_result *look) {
-    struct latch_question question = *(struct latch_question *)context;
-    free(context);
-    if (error != NULL) {
-        question.callback(question.context, error, NULL);
-        return;
-    }
-    const struct latch_answer answer = {
-        .next = look->stage == LATCH_NEEDS_ADMIN    ? LATCH_BY_ADMIN
-                : look->stage == LATCH_NEEDS_OBJECT ? LATCH_OBJECT
-                : look->stage == LATCH_MAY_BE_ARMED ? LATCH_ARMS
-                : look->stage == LATCH_PREPARED     ? LATCH_DONE
-                                                    : LATCH_LATER,
-        .words = look->words,
-        .script = look->script.data,
-        .follows_ms = look->follows_ms,
-    };
-    question.callback(question.context, NULL, &answer);
-}
-
 void node_read_latch(void *context, uint32_t service, struct latch_wish wish,
-                     operator_latch_cb callback, void *callback_context) {
+                     latch_surveyed_cb callback, void *callback_context) {
     struct noctuad *node = context;
-    struct latch_question *question = allocate_zeroed(sizeof *question);
-    *question = (struct latch_question){callback, callback_context};
-    latch_watch_survey(node->latch_watch, service, wish, on_latch_read, question);
+    latch_watch_survey(node->latch_watch, service, wish, callback, callback_context);
 }
 
 const struct selftest_report *node_selftest(void *context, const struct selftest_plan *plan,

@@ -86,10 +86,10 @@ static int length_of(const char *words) {
     return (int)(length > 0 && words[length - 1] == '.' ? length - 1 : length);
 }
 
-static void say_found(struct operator_request *request, const struct latch_answer *found,
+static void say_found(struct operator_request *request, const struct latch_survey_result *found,
                       const char *service) {
     struct answer answer = {.document = json_object()};
-    bool is_done = found->next == LATCH_DONE;
+    bool is_done = found->stage == LATCH_PREPARED;
     document_set(answer.document, "service", document_text(service));
     document_set(answer.document, "prepared", document_bool(is_done));
     document_set(answer.document, "missing", document_text(found->words));
@@ -105,7 +105,7 @@ static void say_found(struct operator_request *request, const struct latch_answe
         answer.exit_code = EXIT_CODE_REFUSED;
         answer.error_code = "NOT_READY";
         answer_say(&answer, "%.*s. %s, then: %s", length_of(found->words), found->words,
-                   found->next == LATCH_BY_ADMIN
+                   found->stage == LATCH_NEEDS_ADMIN
                        ? "Run the script above as an admin of the AWS account"
                        : "Mend that, or wait a minute",
                    ADVICE(dns_prepare, service));
@@ -113,7 +113,8 @@ static void say_found(struct operator_request *request, const struct latch_answe
     request_answer(request, &answer);
 }
 
-static void on_looked(void *context, const struct error *error, const struct latch_answer *found) {
+static void on_looked(void *context, const struct error *error,
+                      const struct latch_survey_result *found) {
     struct operator_request *request = context;
     if (!request_resume(request)) {
         return;
@@ -126,12 +127,12 @@ static void on_looked(void *context, const struct error *error, const struct lat
                      error == NULL ? 16 : length_of(error->message),
                      error == NULL ? "the spec changed" : error->message,
                      ADVICE(dns_prepare, name));
-    } else if (request->message->move->timer && found->next != LATCH_DONE) {
+    } else if (request->message->move->timer && found->stage != LATCH_PREPARED) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_READY",
                      "a timer copies a latch that is prepared. First: %s",
                      ADVICE(dns_prepare, name));
-    } else if (found->next == LATCH_OBJECT || found->next == LATCH_ARMS) {
-        propose(request, &facts, service, found->next == LATCH_ARMS);
+    } else if (found->stage == LATCH_NEEDS_OBJECT || found->stage == LATCH_MAY_BE_ARMED) {
+        propose(request, &facts, service, found->stage == LATCH_MAY_BE_ARMED);
         return;
     } else {
         say_found(request, found, name);

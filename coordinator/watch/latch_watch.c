@@ -245,7 +245,7 @@ static void conclude_survey(struct survey *survey, uint32_t service) {
     struct latch_survey_result result = {.stage = LATCH_WAITS};
     struct latch_zone zones[ZONE_MAX];
     struct error error = {ERROR_OK, ""};
-    buffer_init(&result.script, 0);
+    struct buffer script = {0};
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         survey->found.follow[z] =
             zone_pairs_follow(&survey->states[z], survey->found.checks.move.id);
@@ -261,18 +261,19 @@ static void conclude_survey(struct survey *survey, uint32_t service) {
     if (latch_needs_setup(&survey->found, missing)) {
         target_of_latch(state, service, spec->home, &survey->target);
         (void)latch_write_script(state->cluster, &survey->target.latch, wish->threshold, zones,
-                                 spec->zone_count, &result.script, &error);
+                                 spec->zone_count, &script, &error);
     } else if (result.stage == LATCH_NEEDS_ADMIN) {
-        latch_write_threshold_script(move, wish->threshold, &result.script);
+        latch_write_threshold_script(move, wish->threshold, &script);
     } else if (result.stage == LATCH_PREPARED && wish->timer) {
-        latch_write_timer_script(state->cluster, spec, move, &result.script);
+        latch_write_timer_script(state->cluster, spec, move, &script);
     }
-    if (result.script.failed) {
+    if (script.failed) {
         (void)error_set(&error, ERROR_NO_MEMORY, "out of memory");
     }
+    result.script = script.data;
     end_survey(survey, error.code == ERROR_OK ? NULL : &error,
                error.code == ERROR_OK ? &result : NULL);
-    buffer_finish(&result.script);
+    buffer_finish(&script);
 }
 
 static const struct error spec_changed = {ERROR_CANCELLED, "the spec changed meanwhile"};

@@ -71,7 +71,7 @@ static enum error_code node_pass(void *context, uint64_t node_id, bool answer, c
 }
 
 static void node_read_latch(void *context, uint32_t service, struct latch_wish wish,
-                            operator_latch_cb callback, void *callback_context) {
+                            latch_surveyed_cb callback, void *callback_context) {
     (void)wish;
     (void)context;
     (void)service;

@@ -22,7 +22,7 @@ struct call {
     const struct command *command; /* NULL: a barrier */
     operator_proposed_cb proposed;
     operator_barrier_cb barrier;
-    operator_latch_cb looked;        /* of a look at a latch: no barrier */
+    latch_surveyed_cb looked;        /* of a look at a latch: no barrier */
     void (*surveyed)(void *context); /* of a survey of names: no barrier */
     void *context;
 };
@@ -52,7 +52,7 @@ struct played {
     bool hold;            /* proposals and barriers wait */
     enum error_code fate; /* of proposals; ERROR_OK: applied */
     enum error_code barrier_fate;
-    struct latch_answer latch; /* what a look at one finds */
+    struct latch_survey_result latch; /* what a look at one finds */
     bool server_closed;
     uint64_t boottime_ms, wall_ms;
     uint8_t client_id[16];

@@ -120,7 +120,8 @@ TEST(test_preparing_a_latch, set_up, tear_down) {
     open_as(&tester, ADMIN);
     expect(ask_to_prepare(&tester), 3, "NOT_FOUND"); /* its spec has none */
     spec_add_latch(&node.group.state->spec);
-    node.latch = (struct latch_answer){LATCH_BY_ADMIN, "no bucket.", "#!/bin/sh\n\naws\n", 0};
+    node.latch =
+        (struct latch_survey_result){LATCH_NEEDS_ADMIN, "no bucket.", "#!/bin/sh\n\naws\n", 0};
     const Noctua__Reply *reply = ask_to_prepare(&tester);
     expect(reply, 3, "NOT_READY");
     assert_non_null(strstr(reply->message, "no bucket. Run the script above"));
@@ -129,21 +130,21 @@ TEST(test_preparing_a_latch, set_up, tear_down) {
     assert_int_equal(json_array_size(script), 3);
     assert_string_equal(json_string_value(json_array_get(script, 2)), "aws");
     json_decref(document);
-    node.latch = (struct latch_answer){LATCH_LATER, "2 of 16 checkers", NULL, 0};
+    node.latch = (struct latch_survey_result){LATCH_WAITS, "2 of 16 checkers", NULL, 0};
     expect(ask_to_prepare(&tester), 3, "NOT_READY");
-    node.latch = (struct latch_answer){LATCH_OBJECT, "", NULL, 0};
+    node.latch = (struct latch_survey_result){LATCH_NEEDS_OBJECT, "", NULL, 0};
     reply = ask_to_prepare(&tester);
     expect(reply, 0, "");
     assert_non_null(strstr(reply->message, "the latch's object is being written (epoch 2)"));
     assert_int_equal(group_execution(&node.group)->step_count, 1);
     expect(ask_to_prepare(&tester), 3, "IN_PROGRESS");
     group_carry_out(&node.group);
-    node.latch.next = LATCH_ARMS;
+    node.latch.stage = LATCH_MAY_BE_ARMED;
     reply = ask_to_prepare(&tester);
     assert_non_null(strstr(reply->message, "the records are being armed"));
     group_carry_out(&node.group);
     assert_true(group_service(&node.group)->armed);
-    node.latch.next = LATCH_DONE;
+    node.latch.stage = LATCH_PREPARED;
     reply = ask_to_prepare(&tester);
     expect(reply, 0, "");
     assert_true(text_starts_with(reply->message, "prepared: "));

@@ -231,7 +231,7 @@ void node_disk_facts(void *context, const struct state *on_disk, struct facts *r
  * The operators' server calls this function through the pointer `look_at_latch` in struct
  * operator_calls. */
 void node_read_latch(void *context, uint32_t service, struct latch_wish wish,
-                     operator_latch_cb callback, void *callback_context);
+                     latch_surveyed_cb callback, void *callback_context);
 /* Judges the service's DNS names now, for `noctuactl adopt` (`survey_names` in struct
  * operator_calls). */
 void node_survey_names(void *context, uint32_t service, name_survey_cb callback,

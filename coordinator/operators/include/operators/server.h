@@ -52,17 +52,6 @@ typedef void (*operator_tried_cb)(void *context, const struct receiver_answer *a
 typedef void (*operator_output_cb)(void *context, const struct error *error, const char *text,
                                    bool is_tail);
 
-/* What a latch needs next. */
-struct latch_answer {
-    enum { LATCH_BY_ADMIN, LATCH_OBJECT, LATCH_LATER, LATCH_ARMS, LATCH_DONE } next;
-    const char *words;   /* what is missing, or "" */
-    const char *script;  /* for LATCH_BY_ADMIN, or the timer's for LATCH_DONE; may be NULL */
-    uint64_t follows_ms; /* how soon Route 53 should follow the latch */
-};
-/* If something couldn't be read, `error` says what, and `answer` is NULL. */
-typedef void (*operator_latch_cb)(void *context, const struct error *error,
-                                  const struct latch_answer *answer);
-
 /* What the server needs from the rest of the node. `propose` and `barrier` call their callback
  * exactly once, and never before they have returned. */
 struct operator_calls {
@@ -102,7 +91,7 @@ struct operator_calls {
                            struct receiver_answer answers[ALARM_ANSWER_MAX]);
     /* Reads all that belongs to a service's latch. May be NULL. */
     void (*look_at_latch)(void *context, uint32_t service, struct latch_wish wish,
-                          operator_latch_cb callback, void *callback_context);
+                          latch_surveyed_cb callback, void *callback_context);
     /* Judges the service's DNS names afresh, so that facts.names is up to date. The callback comes
      * within seconds, and never before this call has returned. */
     void (*survey_names)(void *context, uint32_t service, void (*callback)(void *context),

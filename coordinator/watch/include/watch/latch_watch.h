@@ -14,37 +14,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "base/buffer.h"
 #include "core/state.h"
 #include "driver/latch.h"
+#include "explain/facts.h"
 #include "watch/inspector.h"
 #include "watch/reach_watch.h"
-
-/* The next thing to do in setting up a latch with `noctuactl dns prepare`. */
-enum latch_stage {
-    /* An AWS administrator must run the setup script (latch_survey_result.script). */
-    LATCH_NEEDS_ADMIN,
-    /* Noctua must write the latch's S3 object. */
-    LATCH_NEEDS_OBJECT,
-
-    /* The setup can't go on yet, for example because Route 53's checkers haven't read the S3
-     * object. latch_survey_result.words gives the reason. */
-    LATCH_WAITS,
-
-    LATCH_MAY_BE_ARMED,
-    LATCH_PREPARED
-};
-
-/* The result of latch_watch_survey. */
-struct latch_survey_result {
-    enum latch_stage stage;
-    /* Tells people what the latch's setup still lacks, or what the setup is waiting for. */
-    char words[REASON_SIZE];
-
-    /* With LATCH_NEEDS_ADMIN, and with LATCH_PREPARED if the timer was asked for; else empty. */
-    struct buffer script;
-    uint64_t follows_ms; /* latch_follows_ms */
-};
 
 struct latch_watch;
 
@@ -59,14 +33,9 @@ uint64_t latch_watch_unwritable(const struct latch_watch *watch);
 void latch_watch_find_facts(const struct latch_watch *watch, const struct inspector *inspector,
                             uint32_t service, struct latch_facts *ret);
 
-/* Receives the result of latch_watch_survey. It is called exactly once, and only after that
- * function has returned. If something couldn't be read, `error` says what, and `look` is NULL. Both
- * pointers are valid only during the callback. */
-typedef void (*latch_surveyed_cb)(void *context, const struct error *error,
-                                  const struct latch_survey_result *look);
 /* Reads the service's zones, latch object and health checks afresh, and passes to on_looked how far
  * the latch's setup has got (enum latch_stage). The service must have a latch, and be active in its
- * home region. */
+ * home region. The callback is called exactly once, and only after this function has returned. */
 void latch_watch_survey(struct latch_watch *watch, uint32_t service, struct latch_wish wish,
                         latch_surveyed_cb on_looked, void *context);
 
