@@ -48,39 +48,16 @@ bool latch_needs_setup(const struct latch_findings *found, char words[REASON_SIZ
                           : found->checks.move.id[0] == '\0'  ? "there is no health check `move`"
                           : found->checks.proof.id[0] == '\0' ? "there is no health check `proof`"
                                                               : NULL;
-    for (uint32_t z = 0; z < found->zone_count && missing == NULL; z++) {
-        missing = found->are_pairs[z] ? NULL : "its records are no failover pairs";
+    if (missing == NULL && !found->are_pairs) {
+        missing = "its records are no failover pairs";
     }
     (void)snprintf(words, REASON_SIZE, "%s", missing == NULL ? "" : missing);
     return missing != NULL;
 }
 
-/* Returns true, and explains the problem in `words`, if some failover pair of DNS records depends
- * on anything other than the latch's health check named `move`. The setup must then not point the
- * pair's secondary record to the standby. If it did, Route 53 could send users to the standby
- * although nobody has written the latch, while the database stays in the old region. */
-static bool pairs_follow_other_check(const struct latch_findings *found, char words[REASON_SIZE]) {
-    bool all = true;
-    for (uint32_t z = 0; z < found->zone_count; z++) {
-        all = all && found->follow[z];
-    }
-    if (!all) {
-        (void)snprintf(
-            words, REASON_SIZE,
-            "its failover pairs follow something else: the first record needs the health "
-            "check %s, the second one none, and both EvaluateTargetHealth: false",
-            found->checks.move.id);
-    }
-    return !all;
-}
-
 enum latch_stage latch_find_stage(const struct latch_findings *found, const char *home,
                                   char words[REASON_SIZE]) {
     const struct latch_check *move = &found->checks.move;
-    bool all_armed = found->zone_count > 0;
-    for (uint32_t z = 0; z < found->zone_count; z++) {
-        all_armed = all_armed && found->are_armed[z];
-    }
     if (latch_needs_setup(found, words)) {
         return LATCH_NEEDS_ADMIN;
     }
@@ -90,7 +67,15 @@ enum latch_stage latch_find_stage(const struct latch_findings *found, const char
                        move->threshold);
         return LATCH_NEEDS_ADMIN;
     }
-    if (pairs_follow_other_check(found, words)) {
+    if (!found->follow) {
+        /* The setup must not point such a pair's secondary record to the standby. Route 53 could
+         * then send users there although nobody has written the latch, while the database stays in
+         * the old region. */
+        (void)snprintf(
+            words, REASON_SIZE,
+            "its failover pairs follow something else: the first record needs the health "
+            "check %s, the second one none, and both EvaluateTargetHealth: false",
+            move->id);
         return LATCH_WAITS;
     }
     if (found->write_error[0] != '\0') {
@@ -119,5 +104,5 @@ enum latch_stage latch_find_stage(const struct latch_findings *found, const char
                        "%" PRIu32 " of %" PRIu32 " checkers have looked for the word so far",
                        move->reports, found->checks.proof.reports);
     }
-    return words[0] != '\0' ? LATCH_WAITS : all_armed ? LATCH_PREPARED : LATCH_MAY_BE_ARMED;
+    return words[0] != '\0' ? LATCH_WAITS : found->are_armed ? LATCH_PREPARED : LATCH_MAY_BE_ARMED;
 }

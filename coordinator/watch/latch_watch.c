@@ -247,10 +247,9 @@ static void conclude_survey(struct survey *survey, uint32_t service) {
     struct error error = {ERROR_OK, ""};
     struct buffer script = {0};
     for (uint32_t z = 0; z < spec->zone_count; z++) {
-        survey->found.follow[z] =
-            zone_pairs_follow(&survey->states[z], survey->found.checks.move.id);
+        survey->found.follow &= zone_pairs_follow(&survey->states[z], survey->found.checks.move.id);
         zones[z].id = spec->zones[z].id;
-        zones[z].state = survey->found.are_pairs[z] ? NULL : &survey->states[z];
+        zones[z].state = zone_are_pairs(&survey->states[z]) ? NULL : &survey->states[z];
     }
     result.stage =
         latch_find_stage(&survey->found, state->spec.regions[spec->home].name, result.words);
@@ -342,8 +341,8 @@ static void on_survey_zone(void *context, const struct error *error,
     }
     const struct zone_view view = {poller_state(&survey->watch->poller), service, survey->zone,
                                    &survey->target.zone, reading};
-    survey->found.are_pairs[survey->zone] = zone_are_pairs(&reading->state);
-    survey->found.are_armed[survey->zone] = zone_is_armed(&view);
+    survey->found.are_pairs &= zone_are_pairs(&reading->state);
+    survey->found.are_armed &= zone_is_armed(&view);
     survey->states[survey->zone] = reading->state;
     survey->zone++;
     continue_survey(survey);
@@ -361,7 +360,6 @@ static void continue_survey(struct survey *survey) {
             &survey->target, "", on_survey_zone, survey);
         return;
     }
-    survey->found.zone_count = spec->zone_count;
     target_of_latch(state, service, spec->home, &survey->target);
     driver_read(survey->watch->poller.options.drivers[KIND_LATCH], &survey->target, "",
                 on_survey_object, survey);
@@ -373,7 +371,8 @@ void latch_watch_survey(struct latch_watch *watch, uint32_t service, struct latc
     assert(!watch->poller.is_closing);
     survey->watch = watch;
     (void)TEXT_COPY(survey->service, poller_state(&watch->poller)->services[service].name);
-    survey->found.wish = wish;
+    survey->found =
+        (struct latch_findings){.wish = wish, .are_pairs = true, .are_armed = true, .follow = true};
     survey->on_looked = on_looked;
     survey->context = context;
     continue_survey(survey);

@@ -261,9 +261,8 @@ static void make_found(void) {
         .object = {.fence_present = true},
         .checks = {.move = {.id = "m", .reports = 16},
                    .proof = {.id = "p", .reports = 16, .successes = 15}},
-        .zone_count = 1,
-        .are_pairs = {true},
-        .follow = {true},
+        .are_pairs = true,
+        .follow = true,
     };
     latch_state_write(false, "us-east-1", "1", &found.object.state);
 }
@@ -278,9 +277,9 @@ static void assert_stage(enum latch_stage stage, const char *words) {
 TEST(test_stages) {
     make_found();
     assert_stage(LATCH_MAY_BE_ARMED, "");
-    found.are_armed[0] = true;
+    found.are_armed = true;
     assert_stage(LATCH_PREPARED, "");
-    found.are_pairs[0] = false;
+    found.are_pairs = false;
     assert_stage(LATCH_NEEDS_ADMIN, "no failover pairs");
     found.checks.move.id[0] = '\0';
     assert_stage(LATCH_NEEDS_ADMIN, "`move`");
@@ -288,7 +287,7 @@ TEST(test_stages) {
     assert_stage(LATCH_NEEDS_ADMIN, "`proof`");
     (void)TEXT_COPY(found.no_bucket, "no bucket");
     assert_stage(LATCH_NEEDS_ADMIN, "no bucket");
-    found.follow[0] = false;
+    found.follow = false;
     assert_stage(LATCH_WAITS, "the first record needs the health check m");
     (void)TEXT_COPY(found.write_error, "AccessDenied");
     assert_stage(LATCH_WAITS, "AccessDenied");

@@ -55,13 +55,11 @@ struct latch_findings {
 
     struct latch_checks checks;
     struct latch_wish wish;
-    uint32_t zone_count;
-    bool are_pairs[ZONE_MAX], are_armed[ZONE_MAX];
-
-    /* For each zone, true if the zone's failover pairs depend only on the latch's Route 53 health
-     * check named `move`. That check then decides whether Route 53 answers with a pair's primary or
+    bool are_pairs, are_armed; /* each is true if it holds in all of the service's zones */
+    /* True if the failover pairs of all zones depend only on the latch's Route 53 health check
+     * named `move`. That check then decides whether Route 53 answers with a pair's primary or
      * secondary record. */
-    bool follow[ZONE_MAX];
+    bool follow;
 };
 /* Returns true, and writes what is missing to `words`, if the latch lacks something that the setup
  * script creates: the bucket, a health check, or the failover pairs. */
