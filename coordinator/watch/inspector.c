@@ -92,12 +92,9 @@ static const char *target_name_at(const struct spec_service *spec, uint32_t targ
  * array has an element for every target that a spec can have. */
 static struct inspection *finding_slot_for(struct inspector *inspector,
                                            const struct inspection *pending) {
-    for (uint32_t i = 0; i < inspector->found_count; i++) {
-        struct inspection *found = &inspector->found[i];
-        if (text_equal(found->service, pending->service) &&
-            text_equal(found->zone, pending->zone)) {
-            return found;
-        }
+    const struct inspection *found = inspector_find(inspector, pending->service, pending->zone);
+    if (found != NULL) {
+        return &inspector->found[found - inspector->found];
     }
     assert(inspector->found_count < ARRAY_LENGTH(inspector->found));
     return &inspector->found[inspector->found_count++];

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/queue.h>
 
 #include "base/allocate.h"
 #include "driver/target_of.h"
@@ -39,8 +40,7 @@ struct own_read {
 /* A call of name_watch_survey whose callback hasn't fired yet. */
 struct waiter {
     uv_timer_t timer;
-    struct waiter *next;
-    struct name_watch *watch;
+    LIST_ENTRY(waiter) in_watch;
     uint32_t service;
     name_survey_cb on_done;
     void *context;
@@ -49,7 +49,7 @@ struct waiter {
 struct name_watch {
     struct poller poller;
     struct watched *zones[SERVICE_MAX][ZONE_MAX]; /* NULL until the zone is first read */
-    struct waiter *waiters;
+    LIST_HEAD(, waiter) waiters;
 };
 
 /* --- callers who wait for a survey --- */
@@ -60,18 +60,15 @@ static void free_waiter(uv_handle_t *timer) {
 
 static void end_waiting(uv_timer_t *timer) {
     struct waiter *waiter = timer->data;
-    struct waiter **at = &waiter->watch->waiters;
-    while (*at != waiter) {
-        at = &(*at)->next;
-    }
-    *at = waiter->next;
+    LIST_REMOVE(waiter, in_watch);
     uv_close((uv_handle_t *)timer, free_waiter);
     waiter->on_done(waiter->context);
 }
 
 /* Schedules the callback of each waiter whose service has no read or look-up under way. */
 static void wake_waiters(struct name_watch *watch) {
-    for (struct waiter *waiter = watch->waiters; waiter != NULL; waiter = waiter->next) {
+    for (struct waiter *waiter = LIST_FIRST(&watch->waiters); waiter != NULL;
+         waiter = LIST_NEXT(waiter, in_watch)) {
         bool is_busy = false;
         for (uint32_t z = 0; z < ZONE_MAX; z++) {
             const struct watched *watched = watch->zones[waiter->service][z];
@@ -240,12 +237,8 @@ void name_watch_survey(struct name_watch *watch, uint32_t service, name_survey_c
         }
     }
     struct waiter *waiter = allocate_zeroed(sizeof *waiter);
-    *waiter = (struct waiter){.next = watch->waiters,
-                              .watch = watch,
-                              .service = service,
-                              .on_done = on_done,
-                              .context = context};
-    watch->waiters = waiter;
+    *waiter = (struct waiter){.service = service, .on_done = on_done, .context = context};
+    LIST_INSERT_HEAD(&watch->waiters, waiter, in_watch);
     (void)uv_timer_init(watch->poller.options.loop, &waiter->timer);
     waiter->timer.data = waiter;
     (void)uv_timer_start(&waiter->timer, end_waiting, NAME_SURVEY_MS, 0);

@@ -141,9 +141,20 @@ void selftest_retry_or_fail(struct selftest *test, enum selftest_finding finding
     }
 }
 
-void selftest_fail_to_read(struct selftest *test, const struct error *error) {
-    bool is_denied = error->code == ERROR_DENIED || error->code == ERROR_NO_CREDENTIALS;
-    selftest_retry_or_fail(test, is_denied ? SELFTEST_DENIED : SELFTEST_NO_ANSWER, error->message);
+bool selftest_end_request(struct selftest *test, const struct error *error) {
+    if (!poller_end_request(&test->poller)) {
+        return false;
+    }
+    if (test->poller.is_stale) {
+        selftest_go_on(test);
+        return false;
+    }
+    if (error != NULL) {
+        bool is_denied = error->code == ERROR_DENIED || error->code == ERROR_NO_CREDENTIALS;
+        selftest_retry_or_fail(test, is_denied ? SELFTEST_DENIED : SELFTEST_NO_ANSWER,
+                               error->message);
+    }
+    return error == NULL;
 }
 
 void selftest_note_time(struct selftest *test, uint64_t from_ms, uint64_t to_ms) {
@@ -174,20 +185,18 @@ static void handle_no_effect(struct selftest *test) {
 
 static void on_sent(void *context, const struct driver_sent *sent) {
     struct selftest *test = context;
-    if (!poller_end_request(&test->poller)) {
+    if (!selftest_end_request(test, NULL)) {
         return;
     }
-    if (!test->poller.is_stale) {
-        uint64_t now_ms = poller_now_ms(&test->poller);
-        test->sent = *sent;
-        test->has_sent = true;
-        test->must_send = false;
-        selftest_note_time(test, test->sent_ms, now_ms);
-        if (test->check == SELFTEST_CHANGE) {
-            test->changed_ms = now_ms;
-            (void)text_of(test, trials[SELFTEST_CHANGE].leaves.record, test->changed_text);
-            (void)TEXT_COPY(test->change_id, sent->change_id);
-        }
+    uint64_t now_ms = poller_now_ms(&test->poller);
+    test->sent = *sent;
+    test->has_sent = true;
+    test->must_send = false;
+    selftest_note_time(test, test->sent_ms, now_ms);
+    if (test->check == SELFTEST_CHANGE) {
+        test->changed_ms = now_ms;
+        (void)text_of(test, trials[SELFTEST_CHANGE].leaves.record, test->changed_text);
+        (void)TEXT_COPY(test->change_id, sent->change_id);
     }
     selftest_go_on(test);
 }
@@ -340,14 +349,10 @@ static void judge_sync(struct selftest *test, const struct driver_reading *readi
 static void on_read(void *context, const struct error *error,
                     const struct driver_reading *reading) {
     struct selftest *test = context;
-    if (!poller_end_request(&test->poller)) {
+    if (!selftest_end_request(test, error)) {
         return;
     }
-    if (test->poller.is_stale) {
-        selftest_go_on(test);
-    } else if (error != NULL) {
-        selftest_fail_to_read(test, error);
-    } else if (is_deleting(test)) {
+    if (is_deleting(test)) {
         judge_deletion(test, reading);
     } else if (test->check == SELFTEST_DOMAIN) {
         judge_domain(test, reading);

@@ -109,12 +109,10 @@ static struct driver_target timer_target(const struct selftest *test) {
 
 static void on_object_sent(void *context, const struct driver_sent *sent) {
     struct selftest *test = context;
-    if (!poller_end_request(&test->poller)) {
+    if (!selftest_end_request(test, NULL)) {
         return;
     }
-    if (test->poller.is_stale) {
-        selftest_go_on(test);
-    } else if (sent->reply == DRIVER_REPLY_ACCEPTED) {
+    if (sent->reply == DRIVER_REPLY_ACCEPTED) {
         test->must_send = false;
         test->changed_ms = poller_now_ms(&test->poller);
         selftest_go_on(test);
@@ -129,26 +127,19 @@ static void on_object_sent(void *context, const struct driver_sent *sent) {
 static void on_object_read(void *context, const struct error *error,
                            const struct driver_reading *reading) {
     struct selftest *test = context;
-    if (!poller_end_request(&test->poller)) {
+    if (!selftest_end_request(test, error)) {
         return;
     }
-    if (test->poller.is_stale) {
-        selftest_go_on(test);
-    } else if (error != NULL) {
-        selftest_fail_to_read(test, error);
-    } else {
-        const struct driver_target target = timer_target(test);
-        struct driver_blob wanted;
-        char diff[REASON_SIZE];
-        latch_desired(&target.latch, &reading->state, &wanted, diff, sizeof diff);
-        const struct driver_change change = {.state_before = &reading->state,
-                                             .state_after = &wanted,
-                                             .deadline_boottime_ms =
-                                                 poller_now_ms(&test->poller) + SEND_WITHIN_MS};
-        poller_begin_request(&test->poller);
-        driver_send(test->poller.options.drivers[KIND_LATCH], &target, &change, on_object_sent,
-                    test);
-    }
+    const struct driver_target target = timer_target(test);
+    struct driver_blob wanted;
+    char diff[REASON_SIZE];
+    latch_desired(&target.latch, &reading->state, &wanted, diff, sizeof diff);
+    const struct driver_change change = {.state_before = &reading->state,
+                                         .state_after = &wanted,
+                                         .deadline_boottime_ms =
+                                             poller_now_ms(&test->poller) + SEND_WITHIN_MS};
+    poller_begin_request(&test->poller);
+    driver_send(test->poller.options.drivers[KIND_LATCH], &target, &change, on_object_sent, test);
 }
 
 void selftest_check_latch(struct selftest *test) {

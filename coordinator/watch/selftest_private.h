@@ -77,7 +77,10 @@ void selftest_go_on(struct selftest *test);
 void selftest_end_check(struct selftest *test, enum selftest_finding finding, const char *detail);
 void selftest_retry_or_fail(struct selftest *test, enum selftest_finding finding,
                             const char *detail);
-void selftest_fail_to_read(struct selftest *test, const struct error *error); /* or retries */
+/* Ends the request under way. `error` says why a read has failed, or is NULL. Returns false if
+ * there is no answer to judge, because the poller is closing, the answer is out of date, or the
+ * read has failed. The test's next action, if it has one, is then already scheduled. */
+bool selftest_end_request(struct selftest *test, const struct error *error);
 void selftest_note_time(struct selftest *test, uint64_t from_ms, uint64_t to_ms);
 
 /* --- selftest_answers.c --- */

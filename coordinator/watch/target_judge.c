@@ -79,11 +79,8 @@ static void describe_elsewhere(const struct zone_target *target, uint32_t record
                                struct inspection *finding) {
     assert(records != 0);
     char fence[REASON_SIZE];
-    uint32_t first = 0;
+    int first = __builtin_ctz(records);
     memcpy(fence, finding->words, sizeof fence);
-    while ((records >> first & 1) == 0) {
-        first++;
-    }
     bool all = records == UINT32_MAX >> (32 - target->record_count);
     bool more = (records & (records - 1)) != 0;
     (void)snprintf(finding->words, sizeof finding->words,
