@@ -231,7 +231,7 @@ static void append_head(struct http_connection *connection, const struct http_sc
 
 /* Sends an answer. Its body is left out if the request's method (`verb`) is HEAD or OPTIONS. */
 static void answer_request(struct http_connection *connection, const struct http_scene *scene,
-                           const struct http_answer *answer, enum http_verb verb) {
+                           const struct http_answer *answer, enum http_method verb) {
     struct http_endpoints *endpoints = connection->listener->endpoints;
     size_t document_bytes = 0;
     const char *document = NULL;
@@ -249,13 +249,13 @@ static void answer_request(struct http_connection *connection, const struct http
         document_bytes = answer->file->size_bytes;
     }
     /* For OPTIONS, Content-Length is 0. For HEAD, it is the same as for GET. */
-    size_t body_bytes = verb == HTTP_VERB_OPTIONS ? 0 : document_bytes + tail->size_bytes;
+    size_t body_bytes = verb == HTTP_OPTIONS ? 0 : document_bytes + tail->size_bytes;
     append_head(connection, scene, answer, body_bytes);
     if (connection->output.failed || tail->failed) {
         http_connection_close(connection);
         return;
     }
-    bool with_body = verb != HTTP_VERB_HEAD && verb != HTTP_VERB_OPTIONS;
+    bool with_body = verb != HTTP_HEAD && verb != HTTP_OPTIONS;
     uv_buf_t buffers[3];
     unsigned count = 0;
     buffers[count++] =
@@ -278,7 +278,7 @@ static void refuse(struct http_connection *connection, unsigned status) {
     struct http_answer answer;
     http_route_refusal(status, &answer);
     connection->close_after = true;
-    answer_request(connection, &scene, &answer, HTTP_VERB_GET);
+    answer_request(connection, &scene, &answer, HTTP_GET);
 }
 
 static void begin_stream(struct http_connection *connection, const struct http_scene *scene,
@@ -328,7 +328,7 @@ static void answer_complete(struct http_connection *connection) {
     struct http_request *request = &connection->request;
     struct http_answer answer;
     http_endpoints_answer(endpoints, &scene, request, &answer);
-    enum http_verb verb = request->verb;
+    enum http_method verb = request->verb;
     uint64_t last_event_id = request->last_event_id;
     connection->close_after = !request->keep_alive;
     http_request_init(request);

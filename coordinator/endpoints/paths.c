@@ -336,7 +336,7 @@ static const struct path *find_path(const struct segments *segments, bool is_pub
 void http_route_request(const struct http_scene *scene, const struct http_request *request,
                         struct http_answer *ret) {
     *ret = (struct http_answer){.route = HTTP_ROUTE_OTHER, .content_type = TEXT_PLAIN};
-    if (request->verb == HTTP_VERB_OPTIONS && text_equal(request->path, "*")) {
+    if (request->verb == HTTP_OPTIONS && text_equal(request->path, "*")) {
         ret->status = HTTP_STATUS_OK;
         ret->allow = true;
         return;
@@ -346,7 +346,7 @@ void http_route_request(const struct http_scene *scene, const struct http_reques
     segments.query = request->query;
     const struct path *path = find_path(&segments, scene->is_public);
     ret->route = path == NULL ? HTTP_ROUTE_OTHER : path->route;
-    if (request->verb == HTTP_VERB_OTHER) {
+    if (request->verb != HTTP_GET && request->verb != HTTP_HEAD && request->verb != HTTP_OPTIONS) {
         say(ret, HTTP_STATUS_METHOD_NOT_ALLOWED, "GET, HEAD and OPTIONS only\n");
         ret->allow = true;
         return;
@@ -357,12 +357,12 @@ void http_route_request(const struct http_scene *scene, const struct http_reques
     } else if (path->route == HTTP_ROUTE_EVENTS) {
         ret->status = HTTP_STATUS_OK;
         ret->content_type = "text/event-stream";
-        ret->stream = request->verb == HTTP_VERB_GET;
+        ret->stream = request->verb == HTTP_GET;
     } else {
         path->answer(scene, &segments, ret);
     }
     /* HAProxy's health checks use OPTIONS by default, so OPTIONS gets the same status as GET. */
-    ret->allow = request->verb == HTTP_VERB_OPTIONS;
+    ret->allow = request->verb == HTTP_OPTIONS;
 }
 
 void http_route_refusal(unsigned status, struct http_answer *ret) {

@@ -130,20 +130,7 @@ static bool split_target(struct http_request *request) {
 
 static int on_message_complete(http_parser *parser) {
     struct http_request *request = parser->data;
-    switch (parser->method) {
-    case HTTP_GET:
-        request->verb = HTTP_VERB_GET;
-        break;
-    case HTTP_HEAD:
-        request->verb = HTTP_VERB_HEAD;
-        break;
-    case HTTP_OPTIONS:
-        request->verb = HTTP_VERB_OPTIONS;
-        break;
-    default:
-        request->verb = HTTP_VERB_OTHER;
-        break;
-    }
+    request->verb = (enum http_method)parser->method;
     request->keep_alive = http_should_keep_alive(parser) != 0 && parser->http_major == 1;
     request->complete = split_target(request);
     if (!request->complete) {

@@ -10,12 +10,10 @@
 
 #define HTTP_TARGET_MAX 1024
 
-enum http_verb { HTTP_VERB_GET, HTTP_VERB_HEAD, HTTP_VERB_OPTIONS, HTTP_VERB_OTHER };
-
 struct http_request {
     /* What was asked; valid when `complete`. */
     bool complete;
-    enum http_verb verb;
+    enum http_method verb;
     char target[HTTP_TARGET_MAX]; /* as received: path and query */
     char path[HTTP_TARGET_MAX];
     char query[HTTP_TARGET_MAX];

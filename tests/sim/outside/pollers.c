@@ -41,7 +41,7 @@ static const char *path_of(const struct sim_poll *poll) {
 }
 
 static void ask(struct sim_node *node, const struct sim_poll *poll) {
-    static const enum http_verb verbs[] = {HTTP_VERB_GET, HTTP_VERB_HEAD, HTTP_VERB_OPTIONS};
+    static const enum http_method verbs[] = {HTTP_GET, HTTP_HEAD, HTTP_OPTIONS};
     struct chance *chance = &node->sim->poll_chance;
     static struct http_request request; /* large; only these two parts of it are ever set */
     struct http_answer answer;

@@ -60,7 +60,7 @@ TEST(test_any_cut) {
 TEST(test_what_is_read) {
     static struct http_request request;
     (void)feed(&request, examples[1], strlen(examples[1]), 1000);
-    assert_int_equal(request.verb, HTTP_VERB_HEAD);
+    assert_int_equal(request.verb, HTTP_HEAD);
     assert_string_equal(request.path, "/livez");
     assert_string_equal(request.query, "verbose");
     assert_false(request.keep_alive);
@@ -68,7 +68,7 @@ TEST(test_what_is_read) {
     assert_int_equal(request.last_event_id, 4711);
     assert_true(request.keep_alive);
     (void)feed(&request, examples[5], strlen(examples[5]), 3);
-    assert_int_equal(request.verb, HTTP_VERB_OTHER);
+    assert_int_equal(request.verb, HTTP_PUT);
 }
 
 /* An id that is too long is none, also when its beginning came alone and would have been one. */

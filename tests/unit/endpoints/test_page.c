@@ -14,7 +14,7 @@
 #define OUTPUT "password: hunter2"
 
 static struct http_answer ask(const struct http_scene *scene, const char *path) {
-    struct http_request request = {.complete = true, .verb = HTTP_VERB_GET};
+    struct http_request request = {.complete = true, .verb = HTTP_GET};
     struct http_answer answer;
     (void)TEXT_COPY(request.path, path);
     http_route_request(scene, &request, &answer);
