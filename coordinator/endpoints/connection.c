@@ -28,14 +28,7 @@ void http_connection_close(struct http_connection *connection) {
     }
     connection->phase = HTTP_CLOSING;
     connection->listener->connection_count--;
-    if (connection->previous == NULL) {
-        endpoints->connections = connection->next;
-    } else {
-        connection->previous->next = connection->next;
-    }
-    if (connection->next != NULL) {
-        connection->next->previous = connection->previous;
-    }
+    LIST_REMOVE(connection, in_endpoints);
     uv_close((uv_handle_t *)&connection->tcp, on_closed);
 }
 
@@ -124,9 +117,7 @@ static void on_written(uv_write_t *write, int status) {
         connection->output = connection->waiting;
         connection->waiting = sent;
         buffer_clear(&connection->waiting);
-        if (connection->output.size_bytes > 0) {
-            http_connection_push(connection, "", 0);
-        }
+        http_connection_push(connection, "", 0);
     } else {
         on_answer_sent(connection);
         process(connection);
@@ -239,7 +230,8 @@ static void answer_request(struct http_connection *connection, const struct http
     http_endpoints_count(endpoints, answer->route, answer->status);
     buffer_append_text(&connection->waiting, answer->body);
     if (answer->document != NULL) {
-        document = view_text_bytes(answer->document, &document_bytes);
+        document = answer->document->bytes;
+        document_bytes = answer->document->size_bytes;
         connection->document = view_text_acquire(answer->document);
         if (answer->route == HTTP_ROUTE_METRICS) {
             http_endpoints_render(endpoints, &connection->waiting);
@@ -291,12 +283,9 @@ static void begin_stream(struct http_connection *connection, const struct http_s
     http_endpoints_count(endpoints, answer->route, answer->status);
     connection->close_after = true; /* a stream of events ends only with its connection */
     append_head(connection, scene, answer, 0);
-    struct buffer head = connection->output;
-    buffer_init(&connection->output, HTTP_OUTPUT_MAX_BYTES);
     enter(connection, HTTP_STREAMING);
     endpoints->stream_count++;
-    http_connection_push(connection, head.data, head.size_bytes);
-    buffer_finish(&head);
+    http_connection_push(connection, "", 0);
     if (connection->phase == HTTP_STREAMING) {
         http_events_begin(connection, last_event_id);
     }
@@ -408,7 +397,8 @@ void http_connection_sweep(struct http_connection *connection) {
  * false if no connection is idle. */
 static bool make_room(struct http_listener *listener) {
     struct http_connection *idlest = NULL;
-    for (struct http_connection *c = listener->endpoints->connections; c != NULL; c = c->next) {
+    for (struct http_connection *c = LIST_FIRST(&listener->endpoints->connections); c != NULL;
+         c = LIST_NEXT(c, in_endpoints)) {
         if (c->listener == listener && c->phase == HTTP_READING && !c->request.started &&
             (idlest == NULL || c->since_ms < idlest->since_ms)) {
             idlest = c;
@@ -432,11 +422,7 @@ void http_connection_accept(struct http_listener *listener) {
     http_request_init(&connection->request);
     (void)uv_tcp_init(&endpoints->loop, &connection->tcp);
     listener->connection_count++;
-    connection->next = endpoints->connections;
-    if (connection->next != NULL) {
-        connection->next->previous = connection;
-    }
-    endpoints->connections = connection;
+    LIST_INSERT_HEAD(&endpoints->connections, connection, in_endpoints);
     if (uv_accept((uv_stream_t *)&listener->tcp, (uv_stream_t *)&connection->tcp) != 0) {
         http_connection_close(connection);
         return;

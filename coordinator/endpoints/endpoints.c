@@ -70,21 +70,18 @@ static void on_connection(uv_stream_t *stream, int status) {
 static void on_sweep(uv_timer_t *timer) {
     struct http_endpoints *endpoints = timer->data;
     struct http_connection *next = NULL;
-    for (struct http_connection *c = endpoints->connections; c != NULL; c = next) {
-        next = c->next;
+    for (struct http_connection *c = LIST_FIRST(&endpoints->connections); c != NULL; c = next) {
+        next = LIST_NEXT(c, in_endpoints);
         http_connection_sweep(c);
     }
 }
 
 static void close_all(struct http_endpoints *endpoints) {
     for (unsigned i = 0; i < 2; i++) {
-        if (endpoints->listeners[i].is_open) {
-            uv_close((uv_handle_t *)&endpoints->listeners[i].tcp, NULL);
-            endpoints->listeners[i].is_open = false;
-        }
+        uv_close((uv_handle_t *)&endpoints->listeners[i].tcp, NULL);
     }
-    while (endpoints->connections != NULL) {
-        http_connection_close(endpoints->connections);
+    while (!LIST_EMPTY(&endpoints->connections)) {
+        http_connection_close(LIST_FIRST(&endpoints->connections));
     }
     uv_close((uv_handle_t *)&endpoints->sweep, NULL);
     uv_close((uv_handle_t *)&endpoints->wakeup, NULL);
@@ -101,8 +98,7 @@ static void on_wakeup(uv_async_t *async) {
     http_events_take(endpoints);
 }
 
-static enum error_code open_listener(struct http_endpoints *endpoints,
-                                     struct http_listener *listener, const char *host,
+static enum error_code open_listener(struct http_listener *listener, const char *host,
                                      uint16_t port, struct error *error) {
     struct sockaddr_storage address = {0};
     int length = sizeof address;
@@ -112,12 +108,7 @@ static enum error_code open_listener(struct http_endpoints *endpoints,
         return error_set(error, ERROR_INVALID,
                          "%s: can't listen on '%s': write an IP address, not a name", key, host);
     }
-    int rv = uv_tcp_init(&endpoints->loop, &listener->tcp);
-    if (rv == 0) {
-        listener->is_open = true;
-        listener->tcp.data = listener;
-        rv = uv_tcp_bind(&listener->tcp, (const struct sockaddr *)&address, 0);
-    }
+    int rv = uv_tcp_bind(&listener->tcp, (const struct sockaddr *)&address, 0);
     if (rv == 0) {
         rv = uv_listen((uv_stream_t *)&listener->tcp, BACKLOG, on_connection);
     }
@@ -172,6 +163,8 @@ static void take_options(struct http_endpoints *endpoints,
     for (unsigned i = 0; i < 2; i++) {
         endpoints->listeners[i].endpoints = endpoints;
         endpoints->listeners[i].is_public = i == 1;
+        (void)uv_tcp_init(&endpoints->loop, &endpoints->listeners[i].tcp); /* opens no socket */
+        endpoints->listeners[i].tcp.data = &endpoints->listeners[i];
     }
 }
 
@@ -186,7 +179,6 @@ static uint64_t sweep_interval_ms(const struct http_endpoints *endpoints) {
 static void free_endpoints(struct http_endpoints *endpoints) {
     int rv = uv_loop_close(&endpoints->loop);
     assert(rv == 0);
-    (void)rv;
     http_events_finish(endpoints);
     view_release(atomic_exchange(&endpoints->next_view, NULL));
     view_release(endpoints->view);
@@ -212,12 +204,12 @@ enum error_code http_endpoints_create(const struct http_endpoints_options *optio
     (void)uv_timer_start(&endpoints->sweep, on_sweep, interval_ms, interval_ms);
     enum error_code code = ERROR_OK;
     if (options->http_host != NULL) {
-        code = open_listener(endpoints, &endpoints->listeners[0], options->http_host,
-                             options->http_port, error);
+        code =
+            open_listener(&endpoints->listeners[0], options->http_host, options->http_port, error);
     }
     if (code == ERROR_OK && options->public_host != NULL) {
-        code = open_listener(endpoints, &endpoints->listeners[1], options->public_host,
-                             options->public_port, error);
+        code = open_listener(&endpoints->listeners[1], options->public_host, options->public_port,
+                             error);
     }
     rv = code == ERROR_OK ? start_thread(endpoints) : 0;
     if (rv != 0) {
@@ -245,6 +237,5 @@ void http_endpoints_destroy(struct http_endpoints *endpoints) {
     (void)uv_async_send(&endpoints->wakeup);
     int rv = uv_thread_join(&endpoints->thread);
     assert(rv == 0);
-    (void)rv;
     free_endpoints(endpoints);
 }

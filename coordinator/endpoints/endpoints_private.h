@@ -6,6 +6,7 @@
 
 #include <jansson.h>
 #include <stdatomic.h>
+#include <sys/queue.h>
 #include <uv.h>
 
 #include "endpoints/endpoints.h"
@@ -41,13 +42,13 @@ enum http_phase {
 struct http_listener {
     struct http_endpoints *endpoints;
     uv_tcp_t tcp;
-    bool is_open, is_public;
+    bool is_public;
     uint16_t port;
     uint32_t connection_count; /* without those that are closing */
 };
 
 struct http_connection {
-    struct http_connection *previous, *next;
+    LIST_ENTRY(http_connection) in_endpoints;
     struct http_listener *listener;
     uv_tcp_t tcp;
     uv_write_t write;
@@ -85,7 +86,7 @@ struct http_endpoints {
 
     struct view *view;
     uint64_t lease_woken_ms[SERVICE_MAX][REGION_MAX];
-    struct http_connection *connections;
+    LIST_HEAD(, http_connection) connections;
     uint32_t stream_count;
     struct http_event *events[HTTP_EVENT_KEPT_MAX]; /* a ring buffer, indexed by event number */
     uint64_t last_event;
@@ -101,7 +102,8 @@ void http_connection_accept(struct http_listener *listener);
 void http_connection_close(struct http_connection *connection);
 /* Enforces the connection's timeouts, and sends a keep-alive line on an idle stream of events. */
 void http_connection_sweep(struct http_connection *connection);
-/* Sends bytes on a stream of events. Does nothing if the connection isn't such a stream. */
+/* Sends bytes on a stream of events. Does nothing if the connection isn't such a stream. With
+ * no bytes, it only sends what the connection's `output` already holds. */
 void http_connection_push(struct http_connection *connection, const char *bytes, size_t size_bytes);
 
 /* events.c */

@@ -90,8 +90,8 @@ static void keep_event(struct http_endpoints *endpoints, struct http_event *even
     *slot = event;
     endpoints->last_event = event->number;
     struct http_connection *next = NULL;
-    for (struct http_connection *c = endpoints->connections; c != NULL; c = next) {
-        next = c->next;
+    for (struct http_connection *c = LIST_FIRST(&endpoints->connections); c != NULL; c = next) {
+        next = LIST_NEXT(c, in_endpoints);
         if (c->phase == HTTP_STREAMING) {
             send_event(c, event);
         }

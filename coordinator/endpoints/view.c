@@ -12,12 +12,6 @@
 #include "explain/document_memory.h"
 #include "explain/open_facts.h"
 
-struct view_text {
-    _Atomic uint32_t references;
-    size_t size_bytes;
-    char bytes[];
-};
-
 struct view_text *view_text_create(const char *bytes, size_t size_bytes) {
     struct view_text *text = malloc(sizeof *text + size_bytes);
     if (text != NULL) {
@@ -39,11 +33,6 @@ void view_text_release(struct view_text *text) {
     if (text != NULL && atomic_fetch_sub(&text->references, 1) == 1) {
         free(text);
     }
-}
-
-const char *view_text_bytes(const struct view_text *text, size_t *ret_size_bytes) {
-    *ret_size_bytes = text->size_bytes;
-    return text->bytes;
 }
 
 static struct view_text *render_status(const struct facts *facts) {

@@ -120,8 +120,8 @@ static bool views(void) {
     struct view *view = view_build(&facts, metrics, NULL);
     bool done = view->status != NULL && view->metrics != NULL;
     if (view->status != NULL) {
-        size_t size_bytes = 0;
-        const char *text = view_text_bytes(view->status, &size_bytes);
+        size_t size_bytes = view->status->size_bytes;
+        const char *text = view->status->bytes;
         assert_true(size_bytes < sizeof whole);
         if (whole[0] == '\0') {
             memcpy(whole, text, size_bytes);

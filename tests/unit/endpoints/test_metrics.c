@@ -126,15 +126,15 @@ TEST(test_at_the_limits, SHOWN) {
     assert_non_null(view);
     assert_non_null(view->status);
     assert_non_null(view->metrics);
-    size_t size = 0;
-    const char *text = view_text_bytes(view->metrics, &size);
+    size_t size = view->metrics->size_bytes;
+    const char *text = view->metrics->bytes;
     assert_true(size > 1000000 && text[size - 1] == '\n');
     assert_true(took < CLOCKS_PER_SEC * 2);
     /* What machines poll is renewed without the documents. */
     struct view *next = view_build(&facts, metrics, view);
     assert_ptr_equal(next->metrics, view->metrics);
     view_release(view);
-    assert_int_equal(view_text_bytes(next->metrics, &size)[0], '#');
+    assert_int_equal(next->metrics->bytes[0], '#');
     const struct view_service *service = view_find_service(next, spec->services[63].name);
     assert_non_null(service);
     assert_int_equal(view_find_region(next, service, spec->regions[15].name), 15);

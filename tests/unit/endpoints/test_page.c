@@ -74,13 +74,12 @@ static char *leaders_page(void) {
 /* The node gets the leader's `text` and publishes. The document is then the one that it serves. */
 static void publish_on(uint32_t node, const char *text) {
     struct facts facts;
-    size_t size;
     scene_facts(&group, node, &facts);
     assert_true(publisher_store_leader_document(&publisher, "", facts.now_ms, facts.now_ms, text));
     publisher.documents[VIEW_PAGE_OF_GROUP].renewed_ms = facts.now_ms;
     publisher_renew_document(&publisher, &facts, VIEW_PAGE_OF_GROUP);
-    const char *bytes = view_text_bytes(publisher.documents[VIEW_PAGE_OF_GROUP].page.text, &size);
-    keep(json_loadb(bytes, size, 0, NULL));
+    const struct view_text *kept = publisher.documents[VIEW_PAGE_OF_GROUP].page.text;
+    keep(json_loadb(kept->bytes, kept->size_bytes, 0, NULL));
 }
 
 TEST(test_the_page_gets_the_words_of_a_failing_gate, SHOWN) {

@@ -28,7 +28,12 @@ struct view_service {
     struct primary_facts primary; /* of its replica set */
 };
 
-struct view_text; /* a rendered document, shared between views */
+/* A rendered document, shared between views. */
+struct view_text {
+    _Atomic uint32_t references;
+    size_t size_bytes;
+    char bytes[]; /* without a final NUL */
+};
 
 /* A document of the web page. */
 struct view_page {
@@ -81,6 +86,5 @@ uint32_t view_find_region(const struct view *view, const struct view_service *se
 struct view_text *view_text_create(const char *bytes, size_t size_bytes);
 struct view_text *view_text_acquire(struct view_text *text);
 void view_text_release(struct view_text *text); /* NULL: nothing */
-const char *view_text_bytes(const struct view_text *text, size_t *ret_size_bytes);
 
 #endif
