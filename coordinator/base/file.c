@@ -15,34 +15,16 @@
 
 #include "base/saved_text.h"
 
-/* Opens a regular file for reading, and refuses any other kind of file. Never waits. */
-static enum error_code file_open(const char *path, FILE **ret_file, struct error *error) {
-    struct stat status;
-    /* Without O_NONBLOCK, opening a named pipe would wait until somebody writes to it. */
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    if (fd < 0) {
-        return error_set(error, errno == ENOENT ? ERROR_NOT_FOUND : ERROR_IO, "can't read %s: %s",
-                         path, strerror(errno));
-    }
-    if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
-        (void)close(fd);
-        return error_set(error, ERROR_IO, "can't read %s: it is not a regular file", path);
-    }
-    FILE *file = fdopen(fd, "r");
-    if (file == NULL) {
-        (void)close(fd);
-        return error_set(error, ERROR_NO_MEMORY, "no memory to read %s", path);
-    }
-    *ret_file = file;
-    return ERROR_OK;
-}
-
-/* Reads the whole file. The file may have grown since fstat told its size. To detect that, the
- * function tries to read one byte more than the limit. */
-static enum error_code read_all(FILE *file, const char *path, size_t limit_bytes, char **ret_bytes,
+/* Reads a whole regular file, and refuses any other kind of file. The file may have grown since
+ * fstat told its size. To detect that, the function tries to read one byte more than the limit. It
+ * doesn't use stdio, whose buffer would keep a copy of a secret. */
+static enum error_code read_all(int fd, const char *path, size_t limit_bytes, char **ret_bytes,
                                 size_t *ret_size_bytes, struct error *error) {
     struct stat status;
-    if (fstat(fileno(file), &status) == 0 && (uint64_t)status.st_size > limit_bytes) {
+    if (fstat(fd, &status) != 0 || !S_ISREG(status.st_mode)) {
+        return error_set(error, ERROR_IO, "can't read %s: it is not a regular file", path);
+    }
+    if ((uint64_t)status.st_size > limit_bytes) {
         return error_set(error, ERROR_LIMIT, "%s: %jd bytes, at most %zu are read", path,
                          (intmax_t)status.st_size, limit_bytes);
     }
@@ -50,8 +32,13 @@ static enum error_code read_all(FILE *file, const char *path, size_t limit_bytes
     if (bytes == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory to read %s", path);
     }
-    size_t size_bytes = fread(bytes, 1, limit_bytes + 1, file);
-    if (ferror(file) != 0 || size_bytes > limit_bytes) {
+    size_t size_bytes = 0;
+    ssize_t got;
+    do {
+        got = read(fd, bytes + size_bytes, limit_bytes + 1 - size_bytes);
+        size_bytes += got > 0 ? (size_t)got : 0;
+    } while (got > 0 && size_bytes <= limit_bytes);
+    if (got < 0 || size_bytes > limit_bytes) {
         enum error_code code =
             size_bytes > limit_bytes
                 ? error_set(error, ERROR_LIMIT, "%s: more than %zu bytes", path, limit_bytes)
@@ -66,14 +53,14 @@ static enum error_code read_all(FILE *file, const char *path, size_t limit_bytes
 
 enum error_code file_read(const char *path, size_t limit_bytes, char **ret_bytes,
                           size_t *ret_size_bytes, struct error *error) {
-    FILE *file = NULL;
-    enum error_code code = file_open(path, &file, error);
-    if (code == ERROR_OK) {
-        /* Turn off stdio's buffer, which would keep a copy of a secret. */
-        (void)setvbuf(file, NULL, _IONBF, 0);
-        code = read_all(file, path, limit_bytes, ret_bytes, ret_size_bytes, error);
-        (void)fclose(file);
+    /* Without O_NONBLOCK, opening a named pipe would wait until somebody writes to it. */
+    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    if (fd < 0) {
+        return error_set(error, errno == ENOENT ? ERROR_NOT_FOUND : ERROR_IO, "can't read %s: %s",
+                         path, strerror(errno));
     }
+    enum error_code code = read_all(fd, path, limit_bytes, ret_bytes, ret_size_bytes, error);
+    (void)close(fd);
     return code;
 }
 
