@@ -2,7 +2,6 @@
  * into a shell. base/advice.h explains the syntax of a row. */
 #include "base/advice.h"
 
-#include <ctype.h>
 #include <stdbool.h>
 #include <string.h>
 
@@ -13,21 +12,9 @@
 #include "base/advice.def"
 #undef X
 
-const char *const advice_lines[] = {
-#define X(name, line) advice_##name,
-#include "base/advice.def"
-#undef X
-};
-const size_t advice_line_count = ARRAY_LENGTH(advice_lines);
-
 /* Whether the word is a placeholder for an argument, such as "SERVICE" or "HOST:PORT". */
 static bool is_placeholder(const char *word, size_t length) {
-    for (size_t i = 0; i < length; i++) {
-        if (isupper((unsigned char)word[i]) == 0 && word[i] != ':') {
-            return false;
-        }
-    }
-    return length > 0;
+    return length > 0 && strspn(word, "ABCDEFGHIJKLMNOPQRSTUVWXYZ:") >= length;
 }
 
 /* Whether the argument is a single line of text that noctuactl won't mistake for an option. */

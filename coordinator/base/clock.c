@@ -10,7 +10,6 @@ static uint64_t read_ms(clockid_t id) {
     struct timespec now;
     int rv = clock_gettime(id, &now);
     assert(rv == 0);
-    (void)rv;
     return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 

@@ -135,9 +135,6 @@ static void append_field(struct buffer *line, const struct log_field *field) {
     case LOG_FIELD_U64:
         buffer_append_format(line, "%" PRIu64, field->u64);
         break;
-    case LOG_FIELD_I64:
-        buffer_append_format(line, "%" PRId64, field->i64);
-        break;
     case LOG_FIELD_BOOL:
         buffer_append_text(line, field->boolean ? "true" : "false");
         break;

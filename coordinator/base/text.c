@@ -381,26 +381,18 @@ void text_to_hex(const void *bytes, size_t size_bytes, char *to) {
     to[2 * size_bytes] = '\0';
 }
 
-static int hex_value(char c) {
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
+static unsigned hex_value(char digit) {
+    return (unsigned)(digit <= '9' ? digit - '0' : digit - 'a' + 10);
 }
 
 bool text_from_hex(const char *hex, void *bytes, size_t size_bytes) {
-    if (strlen(hex) != 2 * size_bytes) {
+    if (strlen(hex) != 2 * size_bytes || strspn(hex, "0123456789abcdef") != 2 * size_bytes) {
         return false;
-    }
-    for (const char *at = hex; *at != '\0'; at++) {
-        if (hex_value(*at) < 0) {
-            return false;
-        }
     }
     uint8_t *p = bytes;
     for (size_t i = 0; i < size_bytes; i++) {
-        unsigned high = (unsigned)hex_value(hex[2 * i]);
-        unsigned low = (unsigned)hex_value(hex[2 * i + 1]);
+        unsigned high = hex_value(hex[2 * i]);
+        unsigned low = hex_value(hex[2 * i + 1]);
         p[i] = (uint8_t)(high << 4 | low);
     }
     return true;

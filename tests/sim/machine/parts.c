@@ -283,7 +283,7 @@ void log_write(enum log_event event, const struct log_field *fields, size_t fiel
     for (size_t i = 0; i < field_count && used < sizeof line; i++) {
         const struct log_field *field = &fields[i];
         char number[32];
-        (void)snprintf(number, sizeof number, "%lld", (long long)field->i64);
+        (void)snprintf(number, sizeof number, "%lld", (long long)field->u64);
         const char *text = field->type == LOG_FIELD_TEXT   ? field->text
                            : field->type == LOG_FIELD_BOOL ? (field->boolean ? "true" : "false")
                                                            : number;

@@ -57,7 +57,6 @@ TEST(test_a_line_of_text) {
     static const struct log_field fields[] = {
         {.key = "service", .type = LOG_FIELD_TEXT, .text = "nocturnal"},
         {.key = "epoch", .type = LOG_FIELD_U64, .u64 = UINT64_MAX},
-        {.key = "delta", .type = LOG_FIELD_I64, .i64 = INT64_MIN},
         {.key = "yes", .type = LOG_FIELD_BOOL, .boolean = true},
         {.key = "no", .type = LOG_FIELD_BOOL, .boolean = false},
         {.key = "none", .type = LOG_FIELD_TEXT, .text = NULL},
@@ -66,7 +65,7 @@ TEST(test_a_line_of_text) {
     assert_string_equal(
         behind_time(captured(LOG_NODE_STARTED, fields, ARRAY_LENGTH(fields))),
         "level=info node=n1 event=node_started service=nocturnal epoch=18446744073709551615 "
-        "delta=-9223372036854775808 yes=true no=false none=\"\"\n");
+        "yes=true no=false none=\"\"\n");
     log_configure(LOG_LEVEL_INFO, LOG_FORMAT_TEXT, NULL);
     assert_string_equal(behind_time(captured_text("x")), "level=info event=node_started value=x\n");
 }
@@ -75,19 +74,17 @@ TEST(test_a_line_of_json) {
     static const struct log_field fields[] = {
         {.key = "service", .type = LOG_FIELD_TEXT, .text = "nocturnal"},
         {.key = "epoch", .type = LOG_FIELD_U64, .u64 = 7},
-        {.key = "delta", .type = LOG_FIELD_I64, .i64 = -7},
         {.key = "yes", .type = LOG_FIELD_BOOL, .boolean = true},
         {.key = "none", .type = LOG_FIELD_TEXT, .text = NULL},
     };
     log_configure(LOG_LEVEL_INFO, LOG_FORMAT_JSON, "n1");
     json_t *object = parsed(captured(LOG_NODE_FAILED, fields, ARRAY_LENGTH(fields)));
-    assert_int_equal(json_object_size(object), 9);
+    assert_int_equal(json_object_size(object), 8);
     assert_string_equal(json_string_value(json_object_get(object, "level")), "error");
     assert_string_equal(json_string_value(json_object_get(object, "node")), "n1");
     assert_string_equal(json_string_value(json_object_get(object, "event")), "node_failed");
     assert_string_equal(json_string_value(json_object_get(object, "service")), "nocturnal");
     assert_int_equal(json_integer_value(json_object_get(object, "epoch")), 7);
-    assert_int_equal(json_integer_value(json_object_get(object, "delta")), -7);
     assert_true(json_is_true(json_object_get(object, "yes")));
     assert_string_equal(json_string_value(json_object_get(object, "none")), "");
     json_decref(object);

@@ -124,8 +124,14 @@ static int type(const wordexp_t *words) {
     return WEXITSTATUS(status);
 }
 
+static const char *const advice_lines[] = {
+#define X(name, line) advice_##name,
+#include "base/advice.def"
+#undef X
+};
+
 TEST(test_every_row_is_taken) {
-    for (size_t i = 0; i < 2 * advice_line_count; i++) {
+    for (size_t i = 0; i < 2 * ARRAY_LENGTH(advice_lines); i++) {
         char text[ADVICE_SIZE];
         wordexp_t words;
         write_example(advice_lines[i / 2], i % 2 == 1, text);

@@ -21,10 +21,6 @@
 #include "base/advice.def"
 #undef X
 
-/* All rows of advice.def. Only the test uses this array. */
-extern const char *const advice_lines[];
-extern const size_t advice_line_count;
-
 /* If a command with its arguments doesn't fit into this size, it is written with its
  * placeholders instead. A truncated command would be useless. */
 #define ADVICE_SIZE 512

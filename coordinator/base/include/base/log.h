@@ -24,18 +24,16 @@ enum log_event {
 
 struct log_field {
     const char *key;
-    enum { LOG_FIELD_TEXT, LOG_FIELD_U64, LOG_FIELD_I64, LOG_FIELD_BOOL } type;
+    enum { LOG_FIELD_TEXT, LOG_FIELD_U64, LOG_FIELD_BOOL } type;
     union {
         const char *text; /* NULL is written as "" */
         uint64_t u64;
-        int64_t i64;
         bool boolean;
     };
 };
 
 #define LOG_TEXT(k, v) ((struct log_field){.key = (k), .type = LOG_FIELD_TEXT, .text = (v)})
 #define LOG_U64(k, v) ((struct log_field){.key = (k), .type = LOG_FIELD_U64, .u64 = (v)})
-#define LOG_I64(k, v) ((struct log_field){.key = (k), .type = LOG_FIELD_I64, .i64 = (v)})
 #define LOG_BOOL(k, v) ((struct log_field){.key = (k), .type = LOG_FIELD_BOOL, .boolean = (v)})
 
 /* Logs an event, which needs at least one field. For example:
