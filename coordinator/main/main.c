@@ -186,8 +186,7 @@ static error_t parse_option(int key, char *argument, struct argp_state *state) {
 static bool read_config(const char *path, bool quiet, struct node_config *ret) {
     struct spec_findings *findings = allocate_zeroed(sizeof *findings);
     enum error_code code = config_read_file(path, ret, findings);
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     findings_format(findings, &text);
     if (text.size_bytes > 0 && (!quiet || code != ERROR_OK)) {
         log_write_plain(text.data, text.size_bytes);
@@ -251,8 +250,7 @@ static void print_and_finish(struct buffer *text, FILE *to) {
 }
 
 static int print_reference(void) {
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     config_print_reference(&text);
     print_and_finish(&text, stdout);
     return EXIT_SUCCESS;
@@ -281,8 +279,7 @@ static void append_options(struct buffer *out) {
 
 static int print_manual(void) {
     const char *commands = strchr(doc, '\v') + 1;
-    struct buffer text;
-    buffer_init(&text, 0);
+    struct buffer text = {0};
     buffer_append_text(&text, ".TH NOCTUAD 8 \"\" \"Noctua " NOCTUA_VERSION "\"\n.SH NAME\n"
                               "noctuad \\- the daemon of Noctua, a distributed failover "
                               "coordinator\n.SH SYNOPSIS\n.B noctuad\n[\\fIOPTION\\fR...] "

@@ -13,7 +13,6 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/text.h"
@@ -35,9 +34,7 @@ void supervisor_notify(const char *state) {
         /* A leading '@' stands for a socket in Linux's abstract namespace. */
         address.sun_path[0] = '\0';
     }
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    uint64_t now_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    uint64_t now_us = uv_hrtime() / 1000; /* CLOCK_MONOTONIC */
     /* systemd needs the field MONOTONIC_USEC in a message that says RELOADING=1
      * (Type=notify-reload). In other messages systemd ignores the field, so it does no harm to add
      * it to all of them. */

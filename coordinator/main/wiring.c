@@ -512,10 +512,8 @@ static enum error_code start_endpoints(struct noctuad *node, struct error *error
         .lease_polled = &node->lease_polled,
         .page_opened = &node->page_opened,
     };
-    if (uv_async_init(node->loop, &node->lease_polled, node_on_lease_polled) != 0 ||
-        uv_async_init(node->loop, &node->page_opened, on_page_opened) != 0) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory for the endpoints");
-    }
+    (void)uv_async_init(node->loop, &node->lease_polled, node_on_lease_polled);
+    (void)uv_async_init(node->loop, &node->page_opened, on_page_opened);
     node->lease_polled.data = node;
     node->page_opened.data = node;
     enum error_code code = http_endpoints_create(&http, &node->publisher.endpoints, error);
