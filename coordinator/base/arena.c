@@ -2,7 +2,6 @@
  * Allocations are taken from the newest chunk. See base/arena.h. */
 #include "base/arena.h"
 
-#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 

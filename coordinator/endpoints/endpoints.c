@@ -11,7 +11,6 @@
 #include "base/allocate.h"
 #include "base/host.h"
 #include "base/log.h"
-#include "base/text.h"
 #include "explain/document_memory.h"
 #include "endpoints_private.h"
 

@@ -1,8 +1,6 @@
 /* Reads the fences of the services with a lease (see watch/fence_watch.h). */
 #include "watch/fence_watch.h"
 
-#include <string.h>
-
 #include "core/adoption.h"
 #include "driver/target_of.h"
 

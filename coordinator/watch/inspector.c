@@ -8,7 +8,6 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "core/adoption.h"
-#include "driver/latch.h"
 #include "driver/target_of.h"
 #include "driver/zone_records.h"
 #include "target_judge.h"

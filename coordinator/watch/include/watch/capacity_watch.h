@@ -5,7 +5,6 @@
 #ifndef WATCH_CAPACITY_WATCH_H
 #define WATCH_CAPACITY_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "driver/capacity.h"

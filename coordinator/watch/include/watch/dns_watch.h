@@ -7,7 +7,6 @@
 
 #include "core/dns.h"
 #include "core/state.h"
-#include "driver/driver.h"
 #include "poller/poller.h"
 
 struct dns_watch;

@@ -5,7 +5,6 @@
 #define WATCH_FENCE_WATCH_H
 
 #include "core/policy.h"
-#include "driver/driver.h"
 #include "poller/poller.h"
 
 #define FENCE_WATCH_TICK_MS 250

@@ -6,7 +6,6 @@
 #define WATCH_FINDER_H
 
 #include "core/adoption.h"
-#include "driver/driver.h"
 #include "poller/poller.h"
 
 struct finder;

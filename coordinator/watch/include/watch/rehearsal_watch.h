@@ -7,7 +7,6 @@
 #define WATCH_REHEARSAL_WATCH_H
 
 #include "core/dns.h"
-#include "driver/driver.h"
 #include "poller/poller.h"
 
 struct rehearsal_watch;

@@ -9,7 +9,6 @@
 #define WATCH_SELFTEST_H
 
 #include "core/selftest.h"
-#include "driver/driver.h"
 #include "poller/poller.h"
 
 struct selftest;

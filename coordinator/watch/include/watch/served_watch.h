@@ -7,7 +7,6 @@
 
 #include "core/dns.h"
 #include "core/public_url.h"
-#include "driver/driver.h"
 #include "watch/name_watch.h"
 #include "watch/url_watch.h"
 
