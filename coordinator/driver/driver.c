@@ -1,4 +1,4 @@
-/* Helpers that several drivers share: checking a fence's text, classifying errors, and
+/* Helpers that several drivers share: closing, checking a fence's text, classifying errors, and
  * describing capacity for people. They are documented in driver/driver.h and driver/capacity.h. */
 #include "driver/capacity.h"
 
@@ -7,9 +7,18 @@
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/text.h"
+
+void driver_end_close(void *driver) {
+    const struct driver *base = driver;
+    if (base->on_closed != NULL) {
+        base->on_closed(base->closed_context);
+    }
+    free(driver);
+}
 
 bool driver_fence_is_valid(const char *fence) {
     size_t length = strnlen(fence, DRIVER_FENCE_MAX);

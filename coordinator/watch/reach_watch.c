@@ -203,7 +203,7 @@ static const struct driver_ops *forwarding_ops(const struct driver *real) {
 void reach_watch_drivers(struct reach_watch *watch, struct driver *ret[TARGET_KIND_COUNT]) {
     for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
         struct driver *real = watch->poller.options.drivers[kind];
-        watch->watched[kind] = (struct watched_driver){{forwarding_ops(real)}, watch, kind};
+        watch->watched[kind] = (struct watched_driver){{.ops = forwarding_ops(real)}, watch, kind};
         /* Don't wrap the driver for replica sets. Each node already probes the sets' members
          * (probe/mongo.h), so it knows whether it can reach them without watching these
          * requests. */

@@ -38,8 +38,6 @@ struct scaler {
     struct aws_client *aws;
     struct request_queue *queue;
     struct operation *acts; /* the open operations of capacity_act, oldest first */
-    driver_closed_cb on_closed;
-    void *closed_context;
 };
 
 struct operation {
@@ -541,24 +539,14 @@ static uint64_t queue_moved_ms(struct driver *driver, const char *region) {
 
 /* --- creating and closing --- */
 
-static void on_queue_closed(void *context) {
-    struct scaler *scaler = context;
-    if (scaler->on_closed != NULL) {
-        scaler->on_closed(scaler->closed_context);
-    }
-    free(scaler);
-}
-
 static void on_client_closed(void *context) {
-    request_queue_close(((struct scaler *)context)->queue, on_queue_closed, context);
+    request_queue_close(((struct scaler *)context)->queue, driver_end_close, context);
 }
 
 /* The closing client cancels the requests that the stopped queue hands to it. The session, and so
  * the budget, is freed only later, on the loop. */
-static void close_scaler(struct driver *driver, driver_closed_cb on_closed, void *context) {
+static void close_scaler(struct driver *driver) {
     struct scaler *scaler = (struct scaler *)driver;
-    scaler->on_closed = on_closed;
-    scaler->closed_context = context;
     aws_client_close(scaler->aws, on_client_closed, scaler);
     request_queue_stop(scaler->queue);
 }

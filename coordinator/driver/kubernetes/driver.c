@@ -34,8 +34,6 @@ struct kubernetes_driver {
     /* While the driver closes, this counts how many of its two clients (`http` and `access`) have
      * not finished closing. */
     unsigned open_parts;
-    driver_closed_cb on_closed;
-    void *closed_context;
 };
 
 /* The requests that an operation can send. Keep the reads before CHANGE_AUTOSCALER: the code tests
@@ -472,23 +470,17 @@ static void prepare_credentials(struct driver *driver, const struct driver_targe
 
 static void on_part_closed(void *context) {
     struct kubernetes_driver *driver = context;
-    if (--driver->open_parts > 0) {
-        return;
+    if (--driver->open_parts == 0) {
+        driver_end_close(driver);
     }
-    if (driver->on_closed != NULL) {
-        driver->on_closed(driver->closed_context);
-    }
-    free(driver);
 }
 
 /* Closes the driver. The operations that are under way end by themselves: closing driver->access
  * and driver->http cancels whatever they wait for, and driver->closing keeps them from sending new
  * requests. */
-static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
+static void close_driver(struct driver *base) {
     struct kubernetes_driver *driver = (struct kubernetes_driver *)base;
     driver->closing = true;
-    driver->on_closed = on_closed;
-    driver->closed_context = context;
     driver->open_parts = 2;
     kubernetes_access_close(driver->access, on_part_closed, driver);
     http_client_close(driver->http, on_part_closed, driver);

@@ -292,8 +292,8 @@ static void prefetch_bucket_keys(struct driver *driver, const struct driver_targ
 
 /* --- creating and closing the driver --- */
 
-static void close_driver(struct driver *driver, driver_closed_cb on_closed, void *context) {
-    aws_client_close(((struct latch *)driver)->aws, on_closed, context);
+static void close_driver(struct driver *driver) {
+    aws_client_close(((struct latch *)driver)->aws, driver->on_closed, driver->closed_context);
     free(driver);
 }
 

@@ -30,10 +30,7 @@
  * closed and this was its last timer, frees the driver. */
 static void count_closed_timer(struct mongo_driver *driver) {
     if (--driver->open_count == 0 && driver->closing) {
-        if (driver->on_closed != NULL) {
-            driver->on_closed(driver->closed_context);
-        }
-        free(driver);
+        driver_end_close(driver);
     }
 }
 
@@ -506,11 +503,9 @@ static void act_on_set(struct driver *base, const struct database_target *target
     (void)TEXT_COPY(op->eid, eid);
 }
 
-static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
+static void close_driver(struct driver *base) {
     struct mongo_driver *driver = (struct mongo_driver *)base;
     const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
-    driver->on_closed = on_closed;
-    driver->closed_context = context;
     /* The driver may be freed only after all its timers have closed. Count one more timer for
      * driver->kept.timer, which is closed below. */
     driver->open_count++;

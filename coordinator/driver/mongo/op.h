@@ -80,8 +80,6 @@ struct mongo_driver {
     struct kept_links kept;
     uint32_t open_count; /* libuv timers that must close before the driver is freed */
     bool closing;
-    driver_closed_cb on_closed;
-    void *closed_context;
 };
 
 /* Each of these functions ends the operation and calls its callback. The caller must not use `op`

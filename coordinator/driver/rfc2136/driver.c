@@ -64,8 +64,6 @@ struct rfc2136 {
     struct call *first;
     uint32_t call_count;
     bool is_closing;
-    driver_closed_cb on_closed;
-    void *close_context;
 };
 
 static void run_queue(uv_timer_t *timer);
@@ -348,10 +346,7 @@ static struct call *dequeue_finished_call(struct rfc2136 *driver) {
 static void on_timer_closed(uv_handle_t *timer) {
     struct rfc2136 *driver = timer->data;
     zone_lookup_finish(&driver->base.lookup);
-    if (driver->on_closed != NULL) {
-        driver->on_closed(driver->close_context);
-    }
-    free(driver);
+    driver_end_close(driver);
 }
 
 static void on_resolver_closed(void *context) {
@@ -453,12 +448,10 @@ static void prepare(struct driver *driver, const struct driver_target *target) {
     (void)zone_servers_learn(driver, &target->zone);
 }
 
-static void close_driver(struct driver *base, driver_closed_cb on_closed, void *context) {
+static void close_driver(struct driver *base) {
     struct rfc2136 *driver = (struct rfc2136 *)base;
     assert(!driver->is_closing);
     driver->is_closing = true;
-    driver->on_closed = on_closed;
-    driver->close_context = context;
     for (struct call *call = driver->first; call != NULL; call = call->next) {
         if (!call->is_over) {
             end_call(call, &(struct error){ERROR_CANCELLED, "cancelled"});

@@ -124,8 +124,6 @@ struct route53 {
     uint32_t call_count;
     struct route53_budget budget;
     bool closing;
-    driver_closed_cb on_closed;
-    void *close_context;
 };
 
 /* Queues one GET request to Route 53, which is made with the zone's IAM role. `path` is the part of

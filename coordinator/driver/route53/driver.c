@@ -191,10 +191,7 @@ static void on_timer_closed(uv_handle_t *handle) {
     struct route53 *route53 = handle->data;
     assert(route53->first == NULL);
     zone_lookup_finish(&route53->base.lookup);
-    if (route53->on_closed != NULL) {
-        route53->on_closed(route53->close_context);
-    }
-    free(route53);
+    driver_end_close(route53);
 }
 
 static void on_client_closed(void *context) {
@@ -301,12 +298,10 @@ static void route53_prepare(struct driver *driver, const struct driver_target *t
 
 /* --- creating and closing the driver --- */
 
-static void route53_close(struct driver *driver, driver_closed_cb on_closed, void *context) {
+static void route53_close(struct driver *driver) {
     struct route53 *route53 = (struct route53 *)driver;
     assert(!route53->closing);
     route53->closing = true;
-    route53->on_closed = on_closed;
-    route53->close_context = context;
     schedule_soon(route53);
 }
 

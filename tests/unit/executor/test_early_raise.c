@@ -39,7 +39,7 @@ static uint64_t tell_time(void *context) {
 static struct group *begin(void) {
     static const struct capacity_ops capacity_ops = {.act = keep_request};
     static const struct driver_ops ops = {.capacity = &capacity_ops};
-    static struct driver driver = {&ops};
+    static struct driver driver = {.ops = &ops};
     static const struct clock clock = {tell_time, tell_time, NULL};
     struct group *group = play_open(WITH_COPIES);
     struct spec_service *spec = &group->state->spec.services[0];

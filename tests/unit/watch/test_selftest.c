@@ -159,7 +159,7 @@ static const struct selftest_report *begin(struct scene *scene, enum flaw flaw) 
     test.scene = scene;
     test.flaw = flaw;
     test.driver =
-        (struct zone_driver){{&ops}, {.loop = &scene->loop, .port = 53, .of_zones = true}};
+        (struct zone_driver){{.ops = &ops}, {.loop = &scene->loop, .port = 53, .of_zones = true}};
     test.selftest = selftest_create(&options);
     scene_begin_poller(scene, POLLER(test.selftest));
     return selftest_begin(

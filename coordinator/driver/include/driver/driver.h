@@ -193,9 +193,9 @@ struct driver_ops {
     void (*prepare)(struct driver *driver, const struct driver_target *target);
     /* Closes the driver; no other operation may follow. First the callbacks of unfinished
      * operations fire. A change gets a reply that says what is known about it, such as NOT_SENT or
-     * UNKNOWN, and any other operation gets ERROR_CANCELLED. Then on_closed fires, unless it is
-     * NULL. After that, nothing of the driver is used any more. */
-    void (*close)(struct driver *driver, driver_closed_cb on_closed, void *context);
+     * UNKNOWN, and any other operation gets ERROR_CANCELLED. Then driver->on_closed fires, unless
+     * it is NULL. After that, nothing of the driver is used any more. */
+    void (*close)(struct driver *driver);
     /* Zones, databases and capacities each have further operations of their own. A driver sets only
      * the pointer for its own sort of target, and leaves the other two NULL. The latch's driver
      * leaves all three NULL. */
@@ -208,6 +208,8 @@ struct driver_ops {
  * that a pointer to one can be cast to the other. */
 struct driver {
     const struct driver_ops *ops;
+    driver_closed_cb on_closed; /* set by driver_close */
+    void *closed_context;
 };
 
 static inline void driver_read(struct driver *driver, const struct driver_target *target,
@@ -233,8 +235,14 @@ static inline void driver_prepare(struct driver *driver, const struct driver_tar
 }
 
 static inline void driver_close(struct driver *driver, driver_closed_cb on_closed, void *context) {
-    driver->ops->close(driver, on_closed, context);
+    driver->on_closed = on_closed;
+    driver->closed_context = context;
+    driver->ops->close(driver);
 }
+
+/* A driver calls this with its own struct when all its parts have closed. Calls on_closed, and
+ * frees the struct. */
+void driver_end_close(void *driver);
 
 /* Returns true if the text has 1 to DRIVER_FENCE_MAX - 1 characters, all from
  * [-A-Za-z0-9_./():]. */
