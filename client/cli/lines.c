@@ -167,10 +167,8 @@ void line_open(struct line *line) {
         struct resolver_options options = {.thread_count = CONNECTION_ENDPOINT_MAX};
         lines->resolver = resolver_create(lines->loop, &clock_system, &options);
     }
-    if (lines->resolver == NULL) {
-        fail(line, ERROR_NO_MEMORY, "no memory for the resolver");
-    } else if (resolver_lookup_start(lines->resolver, &line->lookup, line->endpoint->host,
-                                     line->endpoint->port, on_resolved, line, &error) != ERROR_OK) {
+    if (resolver_lookup_start(lines->resolver, &line->lookup, line->endpoint->host,
+                              line->endpoint->port, on_resolved, line, &error) != ERROR_OK) {
         fail(line, error.code, error.message);
     }
 }

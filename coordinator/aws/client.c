@@ -57,10 +57,12 @@ enum error_code aws_session_create(const struct credentials_options *options,
                                    struct aws_session **ret_session, struct error *error) {
     struct credentials_options with_http = *options;
     char region[AWS_REGION_SIZE];
-    enum error_code code = aws_http_create(options->loop, options->clock, &with_http.http, error);
-    if (code != ERROR_OK) {
-        return code;
+    const char *ca_file = getenv("AWS_CA_BUNDLE");
+    if (ca_file != NULL && strlen(ca_file) >= HTTP_CLIENT_CA_FILE_SIZE) {
+        return error_set(error, ERROR_INVALID, "'%.100s' is too long a path of CA certificates",
+                         ca_file);
     }
+    with_http.http = aws_http_create(options->loop, options->clock);
     credential_find_region(options->region, region);
     struct aws_session *session = allocate_zeroed(sizeof *session);
     *session = (struct aws_session){.loop = options->loop,
@@ -99,10 +101,7 @@ struct aws_budget *aws_session_budget(struct aws_session *session) {
 
 struct aws_client *aws_client_create(struct aws_session *session) {
     struct aws_client *client = allocate_zeroed(sizeof *client);
-    /* The session was created with the same settings, so only a lack of memory can fail here. */
-    if (aws_http_create(session->loop, session->clock, &client->http, NULL) != ERROR_OK) {
-        abort();
-    }
+    client->http = aws_http_create(session->loop, session->clock);
     aws_http_share_clock(client->http, session->http);
     client->session = session;
     client->user = ++session->clients_created;

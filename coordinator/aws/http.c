@@ -159,19 +159,12 @@ void aws_http_send(struct aws_http *http, const struct aws_request *request,
 
 /* --- life ----------------------------------------------------------------------------------- */
 
-enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
-                                struct aws_http **ret_http, struct error *error) {
+struct aws_http *aws_http_create(uv_loop_t *loop, const struct clock *clock) {
     struct aws_http *http = allocate_zeroed(sizeof *http);
     http->clock = clock;
     http->aws_clock = &http->own_aws_clock;
-    enum error_code code =
-        http_client_create(loop, clock, getenv("AWS_CA_BUNDLE"), &http->client, error);
-    if (code != ERROR_OK) {
-        free(http);
-        return code;
-    }
-    *ret_http = http;
-    return ERROR_OK;
+    http->client = http_client_create(loop, clock, getenv("AWS_CA_BUNDLE"));
+    return http;
 }
 
 static void on_client_closed(void *context) {

@@ -268,11 +268,10 @@ static bool read_ca(struct url_request *request) {
 static void on_start(uv_timer_t *timer) {
     struct url_request *request = timer->data;
     struct url_client *client = request->client;
-    struct error error;
-    if (client->http == NULL &&
-        http_client_create(client->loop, client->clock, NULL, &client->http, &error) != ERROR_OK) {
-        finish(request); /* out of memory: report that no address was tried */
-    } else if (request->url.ca_file[0] != '\0' && !read_ca(request)) {
+    if (client->http == NULL) {
+        client->http = http_client_create(client->loop, client->clock, NULL);
+    }
+    if (request->url.ca_file[0] != '\0' && !read_ca(request)) {
         request->findings[URL_IPV4].outcome = URL_NO_CA;
         finish(request);
     } else {
@@ -299,13 +298,9 @@ struct url_request *url_request_start(struct url_client *client, const struct sp
     return request;
 }
 
-static void on_http_closed(void *context) {
-    (void)context;
-}
-
 void url_client_close(struct url_client *client) {
     if (client->http != NULL) {
-        http_client_close(client->http, on_http_closed, NULL);
+        http_client_close(client->http, NULL, NULL);
         client->http = NULL;
     }
 }

@@ -171,19 +171,14 @@ const char *runs_trouble(const struct runs *runs, uint64_t number) {
     return "";
 }
 
-enum error_code runs_create(const struct runs_options *options, struct runs **ret,
-                            struct error *error) {
+struct runs *runs_create(const struct runs_options *options) {
     struct runs *runs = allocate_zeroed(sizeof *runs);
     runs->options = *options;
     runs->on_request_ended = on_request_ended;
-    if (http_client_create(options->loop, options->clock, NULL, &runs->http, error) != ERROR_OK) {
-        free(runs);
-        return error->code;
-    }
+    runs->http = http_client_create(options->loop, options->clock, NULL);
     (void)uv_timer_init(options->loop, &runs->timer);
     runs->timer.data = runs;
-    *ret = runs;
-    return ERROR_OK;
+    return runs;
 }
 
 /* --- closing --- */

@@ -27,7 +27,7 @@ struct http_client {
     unsigned open_parts;    /* the multi handle and the two timers */
     LIST_HEAD(, call) calls;
     uint32_t call_count;
-    char ca_file[1024];
+    char ca_file[HTTP_CLIENT_CA_FILE_SIZE];
     bool closing;
     void (*on_closed)(void *context);
     void *close_context;
@@ -380,7 +380,9 @@ static void on_part_closed(void *context) {
     void (*on_closed)(void *) = http->on_closed;
     void *close_context = http->close_context;
     free(http);
-    on_closed(close_context);
+    if (on_closed != NULL) {
+        on_closed(close_context);
+    }
 }
 
 static void on_timer_closed(uv_handle_t *handle) {
@@ -421,30 +423,23 @@ static void on_defer(uv_timer_t *timer) {
     }
 }
 
-enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, const char *ca_file,
-                                   struct http_client **ret_http, struct error *error) {
+struct http_client *http_client_create(uv_loop_t *loop, const struct clock *clock,
+                                       const char *ca_file) {
     if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
+        abort(); /* no memory: see base/allocate.h */
     }
     struct http_client *http = allocate_zeroed(sizeof *http);
     http->loop = loop;
     http->clock = clock;
-    if (ca_file != NULL && !TEXT_COPY(http->ca_file, ca_file)) {
-        free(http);
-        return error_set(error, ERROR_INVALID, "'%.100s' is too long a path of CA certificates",
-                         ca_file);
-    }
-    if (!http_multi_init(&http->multi, loop, on_transfer_done)) {
-        free(http);
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
+    bool fits = ca_file == NULL || TEXT_COPY(http->ca_file, ca_file);
+    assert(fits);
+    http_multi_init(&http->multi, loop, on_transfer_done);
     uv_timer_init(loop, &http->defer_timer);
     uv_timer_init(loop, &http->lost_timer);
     http->defer_timer.data = http;
     http->lost_timer.data = http;
     http->open_parts = 3;
-    *ret_http = http;
-    return ERROR_OK;
+    return http;
 }
 
 void http_client_close(struct http_client *http, void (*on_closed)(void *context), void *context) {

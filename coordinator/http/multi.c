@@ -120,10 +120,10 @@ static int on_timer_wanted(CURLM *curl, long timeout_ms, void *context) {
     return 0;
 }
 
-bool http_multi_init(struct http_multi *multi, uv_loop_t *loop, http_multi_done_cb on_done) {
+void http_multi_init(struct http_multi *multi, uv_loop_t *loop, http_multi_done_cb on_done) {
     *multi = (struct http_multi){.curl = curl_multi_init(), .on_done = on_done, .open_handles = 2};
     if (multi->curl == NULL) {
-        return false;
+        abort(); /* no memory: see base/allocate.h */
     }
     (void)uv_timer_init(loop, &multi->timer);
     (void)uv_idle_init(loop, &multi->soon);
@@ -133,7 +133,6 @@ bool http_multi_init(struct http_multi *multi, uv_loop_t *loop, http_multi_done_
     (void)curl_multi_setopt(multi->curl, CURLMOPT_SOCKETDATA, multi);
     (void)curl_multi_setopt(multi->curl, CURLMOPT_TIMERFUNCTION, on_timer_wanted);
     (void)curl_multi_setopt(multi->curl, CURLMOPT_TIMERDATA, multi);
-    return true;
 }
 
 void http_multi_stop(struct http_multi *multi) {

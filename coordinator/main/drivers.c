@@ -15,10 +15,8 @@ static const struct address_book *find_addresses(void *context, const char *serv
     return probe_mongo_addresses(node->observer.sets, service);
 }
 
-static enum error_code create_mongo_driver(struct noctuad *node, struct error *error) {
-    if (mongo_client_create(node->loop, 0, &node->mongo, error) != ERROR_OK) {
-        return error->code;
-    }
+static void create_mongo_driver(struct noctuad *node) {
+    node->mongo = mongo_client_create(node->loop, 0);
     struct mongo_driver_options options = {
         .loop = node->loop,
         .clock = node->clock,
@@ -28,7 +26,7 @@ static enum error_code create_mongo_driver(struct noctuad *node, struct error *e
         .cluster = node->config.cluster,
         .secrets = node->config.secrets,
     };
-    return mongo_driver_create(&options, &node->drivers[KIND_MONGO], error);
+    node->drivers[KIND_MONGO] = mongo_driver_create(&options);
 }
 
 enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
@@ -64,8 +62,9 @@ enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
         .data = node->config.data,
     };
     struct latch_options latch = {.aws = node->aws, .cluster = node->config.cluster};
+    create_mongo_driver(node);
+    node->drivers[KIND_RFC2136] = rfc2136_create(&rfc2136);
     enum error_code code = route53_create(&route53, &node->drivers[KIND_ROUTE53], error);
-    code = code == ERROR_OK ? rfc2136_create(&rfc2136, &node->drivers[KIND_RFC2136], error) : code;
     code = code == ERROR_OK ? latch_create(&latch, &node->drivers[KIND_LATCH], error) : code;
 #define CAPACITY_KINDS_ONLY
 #define X(number, NAME, word, ...)                                                                 \
@@ -74,7 +73,7 @@ enum error_code node_create_drivers(struct noctuad *node, struct error *error) {
     }
 #include "core/target_kinds.def"
 #undef CAPACITY_KINDS_ONLY
-    return code == ERROR_OK ? create_mongo_driver(node, error) : code;
+    return code;
 }
 
 static void prepare_zones(struct noctuad *node, const struct spec_service *service) {

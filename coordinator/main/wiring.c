@@ -344,18 +344,17 @@ static enum error_code start_publisher(struct noctuad *node, struct error *error
     return restart_create(&restart, &node->publisher.restart, error);
 }
 
-static enum error_code start_notifying(struct noctuad *node, struct error *error) {
+static void start_notifying(struct noctuad *node) {
     const struct node_config *config = &node->config;
     node->alarms = (struct alarms){
         .loop = node->loop, .config = config, .clock = node->clock, .replica = node->replica};
     node->messages =
         (struct messages){.config = config, .clock = node->clock, .replica = node->replica};
-    enum error_code code = pager_create(node->loop, node->clock, config->cluster, config->node,
-                                        &node->alarms.pager, error);
-    return code == ERROR_OK ? messages_open(&node->messages, node->loop, error) : code;
+    node->alarms.pager = pager_create(node->loop, node->clock, config->cluster, config->node);
+    messages_open(&node->messages, node->loop);
 }
 
-static enum error_code start_observer(struct noctuad *node, struct error *error) {
+static void start_observer(struct noctuad *node) {
     struct probe_mongo_options sets = {
         .applied_index = applied_index,
         .on_result = on_set_result,
@@ -371,11 +370,9 @@ static enum error_code start_observer(struct noctuad *node, struct error *error)
                                        .proposer = {propose, current_state, node},
                                        .spec_index = OBSERVER_NO_SPEC};
     node->observer.sets = probe_mongo_create(node->loop, node->clock, node->entropy, &sets);
-    (void)error;
-    return ERROR_OK;
 }
 
-static enum error_code start_pollers(struct noctuad *node, struct error *error) {
+static void start_pollers(struct noctuad *node) {
     struct poller_options options = {.loop = node->loop,
                                      .clock = node->clock,
                                      .proposer = {propose, current_state, node},
@@ -385,10 +382,7 @@ static enum error_code start_pollers(struct noctuad *node, struct error *error) 
                                     .name_server = node->config.inspect.name_server,
                                     .secrets = node->config.secrets};
     memcpy(options.drivers, node->drivers, sizeof options.drivers);
-    if (receiver_reach_create(&options, &node->messages, &node->receiver_reach, error) !=
-        ERROR_OK) {
-        return error->code;
-    }
+    node->receiver_reach = receiver_reach_create(&options, &node->messages);
     node->reach_watch = reach_watch_create(&options);
     struct poller_options watched = options;
     reach_watch_drivers(node->reach_watch, watched.drivers);
@@ -410,10 +404,9 @@ static enum error_code start_pollers(struct noctuad *node, struct error *error) 
     node->backup_watch = backup_watch_create(&options, node->aws);
     node->outage_watch = outage_watch_create(&options, node);
     node_begin_pollers(node);
-    return ERROR_OK;
 }
 
-static enum error_code start_workers(struct noctuad *node, struct error *error) {
+static void start_workers(struct noctuad *node) {
     struct proposer proposer = {propose, current_state, node};
     struct leader_options leader = {
         .loop = node->loop,
@@ -458,10 +451,7 @@ static enum error_code start_workers(struct noctuad *node, struct error *error) 
                                              .context = node};
     node->leader = leader_create(&leader);
     node->executor = executor_create(&executor);
-    if (node->leader == NULL || node->executor == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
-    return runs_create(&runs, &node->runs, error);
+    node->runs = runs_create(&runs);
 }
 
 static bool verify_served(void *context, uint32_t service, uint32_t region) {
@@ -578,17 +568,21 @@ static void init_handles(struct noctuad *node) {
 
 /* Each stage may use what the earlier stages have created. */
 enum error_code node_create_modules(struct noctuad *node, struct error *error) {
-    static enum error_code (*const stages[])(struct noctuad * node, struct error * error) = {
-        start_replica,   start_publisher,       node_create_drivers, start_notifying,
-        start_observer,  start_pollers,         start_workers,       start_probes,
-        start_endpoints, start_operator_server, join_group,
-    };
-    enum error_code code = ERROR_OK;
     init_handles(node);
-    for (size_t i = 0; i < ARRAY_LENGTH(stages) && code == ERROR_OK; i++) {
-        code = stages[i](node, error);
+    enum error_code code = start_replica(node, error);
+    code = code == ERROR_OK ? start_publisher(node, error) : code;
+    code = code == ERROR_OK ? node_create_drivers(node, error) : code;
+    if (code != ERROR_OK) {
+        return code;
     }
-    return code;
+    start_notifying(node);
+    start_observer(node);
+    start_pollers(node);
+    start_workers(node);
+    code = start_probes(node, error);
+    code = code == ERROR_OK ? start_endpoints(node, error) : code;
+    code = code == ERROR_OK ? start_operator_server(node, error) : code;
+    return code == ERROR_OK ? join_group(node, error) : code;
 }
 
 /* Starts the rounds and the signal handlers, and announces that the node is running. */

@@ -447,13 +447,11 @@ void mongo_link_destroy(struct mongo_link *link) {
     client->link_count--;
 }
 
-enum error_code mongo_client_create(uv_loop_t *loop, uint32_t thread_max,
-                                    struct mongo_client **ret_client, struct error *error) {
+struct mongo_client *mongo_client_create(uv_loop_t *loop, uint32_t thread_max) {
     struct mongo_client *client = allocate_zeroed(sizeof *client);
-    if (uv_async_init(loop, &client->async, on_async) != 0) {
-        free(client);
-        return error_set(error, ERROR_NO_MEMORY, "mongo: out of memory");
-    }
+    /* This needs no descriptor, because all such handles share the one of the loop. */
+    int rc = uv_async_init(loop, &client->async, on_async);
+    assert(rc == 0);
     struct pool *pool = allocate_zeroed(sizeof *pool);
     STAILQ_INIT(&pool->good);
     STAILQ_INIT(&pool->failed);
@@ -469,8 +467,7 @@ enum error_code mongo_client_create(uv_loop_t *loop, uint32_t thread_max,
     (void)uv_timer_init(loop, &client->timer);
     client->timer.data = client;
     client->open_handles = 2;
-    *ret_client = client;
-    return ERROR_OK;
+    return client;
 }
 
 static void on_handle_closed(uv_handle_t *handle) {

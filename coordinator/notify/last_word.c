@@ -185,7 +185,6 @@ static void on_last_word_timer(uv_timer_t *timer) {
 
 int last_word_page_stopped(const struct node_config *config, const char *why) {
     struct pager_receivers receivers;
-    struct error error = {ERROR_OK, ""};
     struct last_word word = {
         .config = config, .why = why, .began_ms = clock_boottime_ms(&clock_system)};
     uv_loop_t loop;
@@ -195,12 +194,7 @@ int last_word_page_stopped(const struct node_config *config, const char *why) {
     if (uv_loop_init(&loop) != 0) {
         return EXIT_FAILURE;
     }
-    if (pager_create(&loop, &clock_system, config->cluster, config->node, &word.pager, &error) !=
-        ERROR_OK) {
-        LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error.code)),
-                  LOG_TEXT("why", error.message));
-        return EXIT_FAILURE;
-    }
+    word.pager = pager_create(&loop, &clock_system, config->cluster, config->node);
     pager_configure(word.pager, &receivers);
     word.work.data = &word;
     (void)uv_queue_work(&loop, &word.work, read_and_mark, on_marked);

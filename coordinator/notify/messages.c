@@ -279,9 +279,8 @@ void messages_send_due(struct messages *messages, bool leads) {
     }
 }
 
-enum error_code messages_open(struct messages *messages, uv_loop_t *loop, struct error *error) {
-    return messenger_create(loop, messages->clock, messages->config->secrets, &messages->messenger,
-                            error);
+void messages_open(struct messages *messages, uv_loop_t *loop) {
+    messages->messenger = messenger_create(loop, messages->clock, messages->config->secrets);
 }
 
 void messages_close(struct messages *messages, void (*on_closed)(void *context), void *context) {

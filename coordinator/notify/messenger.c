@@ -239,21 +239,16 @@ void messenger_drop(struct messenger *messenger) {
 
 /* --- life --- */
 
-enum error_code messenger_create(uv_loop_t *loop, const struct clock *clock, const char *secrets,
-                                 struct messenger **ret_messenger, struct error *error) {
+struct messenger *messenger_create(uv_loop_t *loop, const struct clock *clock,
+                                   const char *secrets) {
     struct messenger *messenger = allocate_zeroed(sizeof *messenger);
-    enum error_code code = http_client_create(loop, clock, NULL, &messenger->http, error);
-    if (code != ERROR_OK) {
-        free(messenger);
-        return code;
-    }
+    messenger->http = http_client_create(loop, clock, NULL);
     messenger->clock = *clock;
     messenger->end.open_parts = DELIVERY_PARTS;
     (void)TEXT_COPY(messenger->secrets, secrets);
     (void)uv_timer_init(loop, &messenger->timer);
     messenger->timer.data = messenger;
-    *ret_messenger = messenger;
-    return ERROR_OK;
+    return messenger;
 }
 
 void messenger_close(struct messenger *messenger, void (*on_closed)(void *context), void *context) {

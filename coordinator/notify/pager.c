@@ -565,14 +565,10 @@ static void on_look(uv_timer_t *timer) {
     beat(timer->data);
 }
 
-enum error_code pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
-                             const char *node, struct pager **ret_pager, struct error *error) {
+struct pager *pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
+                           const char *node) {
     struct pager *pager = allocate_zeroed(sizeof *pager);
-    enum error_code code = http_client_create(loop, clock, NULL, &pager->http, error);
-    if (code != ERROR_OK) {
-        free(pager);
-        return code;
-    }
+    pager->http = http_client_create(loop, clock, NULL);
     pager->clock = *clock;
     pager->end.open_parts = DELIVERY_PARTS;
     (void)TEXT_COPY(pager->cluster, cluster);
@@ -581,8 +577,7 @@ enum error_code pager_create(uv_loop_t *loop, const struct clock *clock, const c
     (void)uv_timer_init(loop, &pager->timer);
     pager->timer.data = pager;
     (void)uv_timer_start(&pager->timer, on_look, LOOK_EVERY_MS, LOOK_EVERY_MS);
-    *ret_pager = pager;
-    return ERROR_OK;
+    return pager;
 }
 
 void pager_configure(struct pager *pager, const struct pager_receivers *receivers) {

@@ -180,29 +180,19 @@ void receiver_reach_add_to_report(struct receiver_reach *routes, struct report *
     }
 }
 
-/* Nothing needs to wait for this callback, because the loop runs until the client has closed. */
-static void on_client_closed(void *context) {
-    (void)context;
-}
-
+/* Nothing needs to wait for the client, because the loop runs until it has closed. */
 static void close_client(struct poller *poller) {
-    http_client_close(((struct receiver_reach *)poller)->http, on_client_closed, NULL);
+    http_client_close(((struct receiver_reach *)poller)->http, NULL, NULL);
 }
 
-enum error_code receiver_reach_create(const struct poller_options *options,
-                                      struct messages *messages, struct receiver_reach **ret,
-                                      struct error *error) {
+struct receiver_reach *receiver_reach_create(const struct poller_options *options,
+                                             struct messages *messages) {
     static const struct poller_ops ops = {.poll = test_due_receivers, .close = close_client};
-    struct http_client *http = NULL;
-    if (http_client_create(options->loop, options->clock, NULL, &http, error) != ERROR_OK) {
-        return error->code;
-    }
     struct receiver_reach *routes = poller_create(sizeof *routes, &ops, options);
     routes->messages = messages;
-    routes->http = http;
+    routes->http = http_client_create(options->loop, options->clock, NULL);
     for (uint32_t i = 0; i < SLOT_COUNT; i++) {
         routes->slots[i].poller = &routes->poller;
     }
-    *ret = routes;
-    return ERROR_OK;
+    return routes;
 }

@@ -485,9 +485,7 @@ static struct probe_shard *find_shard(const struct probe_engine *engine,
 static struct probe_shard *create_shard(struct probe_engine *engine,
                                         const struct probe_target *target) {
     struct probe_shard *shard = allocate_zeroed(sizeof *shard);
-    if (!http_multi_init(&shard->multi, engine->loop, on_transfer_done)) {
-        abort(); /* no memory: see base/allocate.h */
-    }
+    http_multi_init(&shard->multi, engine->loop, on_transfer_done);
     shard->engine = engine;
     (void)TEXT_COPY(shard->ca_file, target->ca_file);
     (void)TEXT_COPY(shard->cert_file, target->cert_file);

@@ -493,14 +493,11 @@ enum error_code kubernetes_create(const struct capacity_options *options,
         .capacity = &capacity, .prepare = prepare_credentials, .close = close_driver};
     struct kubernetes_driver *driver = allocate_zeroed(sizeof *driver);
     driver->base.ops = &ops;
-    if (http_client_create(options->loop, options->clock, NULL, &driver->http, error) != ERROR_OK) {
+    if (kubernetes_access_create(options, &driver->access, error) != ERROR_OK) {
         free(driver);
         return error->code;
     }
-    if (kubernetes_access_create(options, &driver->access, error) != ERROR_OK) {
-        http_client_close(driver->http, free, driver);
-        return error->code;
-    }
+    driver->http = http_client_create(options->loop, options->clock, NULL);
     *ret_driver = &driver->base;
     return ERROR_OK;
 }

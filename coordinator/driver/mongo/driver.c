@@ -523,21 +523,18 @@ static void close_driver(struct driver *base) {
     uv_close((uv_handle_t *)&driver->kept.timer, on_kept_links_closed);
 }
 
-enum error_code mongo_driver_create(const struct mongo_driver_options *options,
-                                    struct driver **ret_driver, struct error *error) {
+struct driver *mongo_driver_create(const struct mongo_driver_options *options) {
     static const struct database_ops database = {.look = look_at_set, .act = act_on_set};
     static const struct driver_ops ops = {
         .read = read_set, .send = send_change, .database = &database, .close = close_driver};
     struct mongo_driver *driver = allocate_zeroed(sizeof *driver);
-    (void)error;
     driver->base.ops = &ops;
     driver->options = *options;
     (void)TEXT_COPY(driver->cluster, options->cluster);
     (void)TEXT_COPY(driver->secrets, options->secrets);
     TAILQ_INIT(&driver->ops);
     kept_links_init(&driver->kept, options->loop);
-    *ret_driver = &driver->base;
-    return ERROR_OK;
+    return &driver->base;
 }
 
 /* Computes the content of a forced config. The dead members (target->hosts) are removed, and the

@@ -474,16 +474,11 @@ static const struct driver_ops ops = {
     .zone = &zone_ops,
 };
 
-enum error_code rfc2136_create(const struct rfc2136_options *options, struct driver **ret_driver,
-                               struct error *error) {
+struct driver *rfc2136_create(const struct rfc2136_options *options) {
     const struct resolver_options threads = {.thread_count = RESOLVER_THREAD_MAX};
-    struct resolver *resolver = resolver_create(options->loop, options->clock, &threads);
-    if (resolver == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "no memory or file descriptor to resolve names");
-    }
     struct rfc2136 *driver = allocate_zeroed(sizeof *driver);
     driver->base.driver.ops = &ops;
-    driver->resolver = resolver;
+    driver->resolver = resolver_create(options->loop, options->clock, &threads);
     driver->options = *options;
     if (options->request_timeout_ms == 0) {
         driver->options.request_timeout_ms = REQUEST_TIMEOUT_MS;
@@ -494,6 +489,5 @@ enum error_code rfc2136_create(const struct rfc2136_options *options, struct dri
     zone_lookup_init(&driver->base.lookup, options->loop, options->name_server, true);
     (void)uv_timer_init(options->loop, &driver->timer);
     driver->timer.data = driver;
-    *ret_driver = &driver->base.driver;
-    return ERROR_OK;
+    return &driver->base.driver;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "access.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "node.h"
 #include "outside/clusters.h"
@@ -30,18 +31,14 @@ struct http_client {
     void *closed_context;
 };
 
-enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, const char *ca_file,
-                                   struct http_client **ret_http, struct error *error) {
-    struct http_client *http = calloc(1, sizeof *http);
+struct http_client *http_client_create(uv_loop_t *loop, const struct clock *clock,
+                                       const char *ca_file) {
+    struct http_client *http = allocate_zeroed(sizeof *http);
     (void)loop;
     (void)clock;
     (void)ca_file;
-    if (http == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
     http->node = sim_current();
-    *ret_http = http;
-    return ERROR_OK;
+    return http;
 }
 
 static void end_if_closed(struct http_client *http) {
@@ -142,12 +139,8 @@ void http_client_close(struct http_client *http, void (*on_closed)(void *context
 
 /* --- aws/http.h: nothing is signed --- */
 
-enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
-                                struct aws_http **ret_http, struct error *error) {
-    struct http_client *http = NULL;
-    enum error_code code = http_client_create(loop, clock, NULL, &http, error);
-    *ret_http = (struct aws_http *)http;
-    return code;
+struct aws_http *aws_http_create(uv_loop_t *loop, const struct clock *clock) {
+    return (struct aws_http *)http_client_create(loop, clock, NULL);
 }
 
 void aws_http_share_clock(struct aws_http *http, struct aws_http *owner) {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/allocate.h"
 #include "base/text.h"
 #include "config/mongo_uri.h"
 #include "mongo/client.h"
@@ -45,17 +46,12 @@ struct notice {
     uint64_t id;
 };
 
-enum error_code mongo_client_create(uv_loop_t *loop, uint32_t thread_max,
-                                    struct mongo_client **ret_client, struct error *error) {
-    struct mongo_client *client = calloc(1, sizeof *client);
+struct mongo_client *mongo_client_create(uv_loop_t *loop, uint32_t thread_max) {
+    struct mongo_client *client = allocate_zeroed(sizeof *client);
     (void)loop;
     (void)thread_max;
-    if (client == NULL) {
-        return error_set(error, ERROR_NO_MEMORY, "out of memory");
-    }
     client->node = sim_current();
-    *ret_client = client;
-    return ERROR_OK;
+    return client;
 }
 
 static void on_closed(void *context) {

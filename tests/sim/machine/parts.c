@@ -177,9 +177,8 @@ bool parts_ask(struct sim_node *node, bool is_public, const struct http_request 
 
 /* --- notify/messages.h: nobody is told --- */
 
-enum error_code messages_open(struct messages *messages, uv_loop_t *loop, struct error *error) {
-    (void)messages, (void)loop, (void)error;
-    return ERROR_OK;
+void messages_open(struct messages *messages, uv_loop_t *loop) {
+    (void)messages, (void)loop;
 }
 
 void messages_close(struct messages *messages, void (*on_closed)(void *context), void *context) {

@@ -3,7 +3,7 @@
  * the whole program, the shared libraries with it.
  *
  * Not tested:
- * - What ends the process on purpose: allocate_zeroed, allocate_text and
+ * - What ends the process on purpose: allocate_zeroed, allocate_text, http_client_create and
  *   codec_state_digest. A node that starts again is what the group is made for.
  * - libraft frees an entry twice when it can't begin to write it: its own lack of memory ends the
  *   process as well (replica/heap.c).

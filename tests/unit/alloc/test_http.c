@@ -67,14 +67,11 @@ static void on_closed(void *context) {
 }
 
 static bool request(void) {
-    struct http_client *http = NULL;
-    struct error error;
     is_over = is_closed = is_right = false;
     over_count = 0;
-    if (http_client_create(&loop, &clock_system, NULL, &http, &error) != ERROR_OK) {
-        (void)uv_run(&loop, UV_RUN_NOWAIT); /* what had been made goes */
-        return false;
-    }
+    failing_pause(true); /* creating a client ends the process if there is no memory */
+    struct http_client *http = http_client_create(&loop, &clock_system, NULL);
+    failing_pause(false);
     struct http_request get = {
         .method = "GET",
         .url = other.server.url,

@@ -81,11 +81,7 @@ int main(int argument_count, char **arguments) {
     request->url = url.data;
     uv_loop_t loop;
     uv_loop_init(&loop);
-    struct error error;
-    if (aws_http_create(&loop, &clock_system, &tool.http, &error) != ERROR_OK) {
-        (void)fprintf(stderr, "%s\n", error.message);
-        return 2;
-    }
+    tool.http = aws_http_create(&loop, &clock_system);
     aws_http_send(tool.http, &signed_request, on_response, NULL);
     uv_run(&loop, UV_RUN_DEFAULT);
     buffer_finish(&url);

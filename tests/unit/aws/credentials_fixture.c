@@ -142,7 +142,7 @@ int set_up(void **state) {
     stub_server_start(&test.server, &test.loop, answer, NULL);
     setenv("AWS_ENDPOINT_URL_STS", test.server.url, 1);
     setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", test.server.url, 1);
-    assert_int_equal(aws_http_create(&test.loop, &test_clock, &test.http, NULL), ERROR_OK);
+    test.http = aws_http_create(&test.loop, &test_clock);
     struct credentials_options options = {
         .loop = &test.loop,
         .clock = &test_clock,

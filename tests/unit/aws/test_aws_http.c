@@ -90,7 +90,7 @@ static int set_up(void **state) {
     unsetenv("AWS_CA_BUNDLE");
     uv_loop_init(&test.loop);
     stub_server_start(&test.server, &test.loop, answer, NULL);
-    assert_int_equal(aws_http_create(&test.loop, &test_clock, &test.http, NULL), ERROR_OK);
+    test.http = aws_http_create(&test.loop, &test_clock);
     return 0;
 }
 

@@ -205,6 +205,18 @@ TEST(test_an_effect_is_not_repeated_but_its_keys_are_dropped, set_up, tear_down)
     assert_non_null(strstr(test.last_headers, "Credential=STS2/"));
 }
 
+TEST(test_too_long_a_path_of_ca_certificates) {
+    char path[HTTP_CLIENT_CA_FILE_SIZE + 1] = "";
+    const struct credentials_options options = {.node = "n1"};
+    struct aws_session *session = NULL;
+    memset(path, 'x', HTTP_CLIENT_CA_FILE_SIZE);
+    setenv("AWS_CA_BUNDLE", path, 1);
+    enum error_code code = aws_session_create(&options, &session, NULL);
+    unsetenv("AWS_CA_BUNDLE");
+    assert_int_equal(code, ERROR_INVALID);
+    assert_null(session);
+}
+
 static void assert_s3_url(const char *bucket, const char *host, const char *path,
                           const char *expected) {
     struct buffer url;

@@ -211,11 +211,10 @@ void play(int64_t term, int64_t version, int64_t config_term) {
 }
 
 void open_driver(uv_loop_t *loop, struct driver **ret_driver) {
-    struct error error;
     assert_int_equal(uv_loop_init(loop), 0);
     const struct mongo_driver_options options = {
         .loop = loop, .clock = &clock_system, .client = &played, .cluster = "prod", .secrets = ""};
-    assert_int_equal(mongo_driver_create(&options, ret_driver, &error), ERROR_OK);
+    *ret_driver = mongo_driver_create(&options);
 }
 
 void run_and_close(uv_loop_t *loop, struct driver *driver) {

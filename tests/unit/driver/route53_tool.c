@@ -278,7 +278,7 @@ static uint64_t option_ms(const char *name) {
     return text != NULL && text_to_u64(text, 1, UINT32_MAX, &value) ? value : 0;
 }
 
-static enum error_code create_rfc2136(const char *secrets, struct error *error) {
+static void create_rfc2136(const char *secrets) {
     const struct rfc2136_options options = {
         .loop = &tool.loop,
         .clock = &clock_system,
@@ -288,7 +288,7 @@ static enum error_code create_rfc2136(const char *secrets, struct error *error) 
         .request_timeout_ms = (uint32_t)option_ms("TOOL_REQUEST_TIMEOUT_MS"),
         .read_timeout_ms = (uint32_t)option_ms("TOOL_READ_TIMEOUT_MS"),
     };
-    return rfc2136_create(&options, &tool.driver, error);
+    tool.driver = rfc2136_create(&options);
 }
 
 static enum error_code create_route53(struct error *error) {
@@ -311,7 +311,9 @@ int main(void) {
     (void)signal(SIGPIPE, SIG_IGN);
     uv_loop_init(&tool.loop);
     buffer_init(&tool.line, LINE_MAX_BYTES);
-    if ((secrets == NULL ? create_route53(&error) : create_rfc2136(secrets, &error)) != ERROR_OK) {
+    if (secrets != NULL) {
+        create_rfc2136(secrets);
+    } else if (create_route53(&error) != ERROR_OK) {
         (void)fprintf(stderr, "%s\n", error.message);
         return 1;
     }

@@ -188,7 +188,7 @@ static const char *promote(bool may_depose) {
     const struct mongo_driver_options options = {
         .loop = &loop, .clock = &clock, .client = &set, .cluster = "prod", .secrets = ""};
     assert_int_equal(uv_loop_init(&loop), 0);
-    assert_int_equal(mongo_driver_create(&options, &driver, NULL), ERROR_OK);
+    driver = mongo_driver_create(&options);
     target.may_depose = may_depose;
     target.pauses_step_down = set.pauses_step_down;
     set.requests[0] = '\0';

@@ -70,10 +70,9 @@ static int setup_leader(void **state) {
                                          .drivers = {[KIND_KUBERNETES] = &cluster},
                                          .report = report_of,
                                          .proposer = {.propose = commit, .state = state_now}};
-    struct error error;
     *state = leader.group = play_open(WITH_RUNBOOK);
     assert_int_equal(uv_loop_init(&leader.loop), 0);
-    assert_int_equal(runs_create(&options, &leader.runs, &error), ERROR_OK);
+    leader.runs = runs_create(&options);
     return 0;
 }
 

@@ -67,7 +67,6 @@ static void on_closed(void *context) {
 /* The node ends, and its replica is gone before the last answer is. */
 TEST(test_ends_while_it_asks) {
     static struct leading leading;
-    struct error error;
     group_open(&leading.group);
     leading.state = leading.group.state;
     assert_int_equal(uv_loop_init(&leading.loop), 0);
@@ -75,7 +74,7 @@ TEST(test_ends_while_it_asks) {
     struct runs_options options = {.loop = &leading.loop,
                                    .clock = &clock_system,
                                    .proposer = {.state = state_now, .context = &leading}};
-    assert_int_equal(runs_create(&options, &leading.runs, &error), ERROR_OK);
+    leading.runs = runs_create(&options);
     runs_lead(leading.runs, true, 1);
     while (!leading.site.was_asked) {
         (void)uv_run(&leading.loop, UV_RUN_ONCE);
@@ -109,7 +108,6 @@ static void on_proposal(void *context, const struct command *command, propose_cb
 /* Whether the leader ends a failover step that began so long ago, while only the records wait. */
 static bool ends_latched_move(uint64_t ago_ms, enum answers_result answers) {
     static struct leading leading;
-    struct error error;
     group_open_adopted(&leading.group);
     struct state *state = leading.group.state;
     leading.state = state;
@@ -130,7 +128,7 @@ static bool ends_latched_move(uint64_t ago_ms, enum answers_result answers) {
         .clock = &clock_system,
         .dns_answers = dns_answers,
         .proposer = {.propose = on_proposal, .state = state_now, .context = &leading}};
-    assert_int_equal(runs_create(&options, &leading.runs, &error), ERROR_OK);
+    leading.runs = runs_create(&options);
     step_is_done = false;
     dns_result = answers;
     runs_lead(leading.runs, true, 1);

@@ -148,7 +148,7 @@ static int set_up(void **state) {
     unsetenv("http_proxy");
     uv_loop_init(&test.loop);
     stub_server_start(&test.server, &test.loop, answer, NULL);
-    assert_int_equal(http_client_create(&test.loop, &test_clock, NULL, &test.http, NULL), ERROR_OK);
+    test.http = http_client_create(&test.loop, &test_clock, NULL);
     return 0;
 }
 

@@ -102,8 +102,8 @@ static void start_server(const char *client_ca) {
 static int set_up(void **state) {
     (void)state;
     unsetenv("https_proxy");
-    return http_client_create(&test.loop, &clock_system, NULL, &test.http, NULL) == ERROR_OK ? 0
-                                                                                             : -1;
+    test.http = http_client_create(&test.loop, &clock_system, NULL);
+    return 0;
 }
 
 static void on_closed(void *context) {

@@ -81,12 +81,11 @@ static void wait_for(const struct answer *answer) {
 }
 
 static int setup(void **state) {
-    struct error error;
     (void)state;
     client_closed = false;
-    return uv_loop_init(&loop) == 0 && mongo_client_create(&loop, 4, &client, &error) == ERROR_OK
-               ? 0
-               : -1;
+    assert_int_equal(uv_loop_init(&loop), 0);
+    client = mongo_client_create(&loop, 4);
+    return 0;
 }
 
 static int teardown(void **state) {

@@ -37,11 +37,10 @@ static struct scene {
 
 /* --- http/client.h --- */
 
-enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, const char *ca_file,
-                                   struct http_client **ret_http, struct error *error) {
-    (void)loop, (void)clock, (void)ca_file, (void)error;
-    *ret_http = NULL;
-    return ERROR_OK;
+struct http_client *http_client_create(uv_loop_t *loop, const struct clock *clock,
+                                       const char *ca_file) {
+    (void)loop, (void)clock, (void)ca_file;
+    return NULL;
 }
 
 void http_client_send(struct http_client *http, const struct http_request *request,
@@ -108,7 +107,7 @@ static int set_up(void **state) {
     scene =
         (struct scene){.now_ms = 1000, .can_tell = true, .answer = {.sent = true, .status = 202}};
     assert_int_equal(uv_loop_init(&scene.loop), 0);
-    assert_int_equal(pager_create(&scene.loop, &clock, "test", "n1", &scene.pager, NULL), ERROR_OK);
+    scene.pager = pager_create(&scene.loop, &clock, "test", "n1");
     configure("http://127.0.0.1/hook");
     incidents_init(&scene.incidents, scene.pager, scene.now_ms);
     return 0;

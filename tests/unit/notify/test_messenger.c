@@ -75,8 +75,7 @@ static int setup(void **state) {
     assert_non_null(scene);
     assert_int_equal(uv_loop_init(&scene->loop), 0);
     stub_server_start(&scene->server, &scene->loop, answer, scene);
-    assert_int_equal(messenger_create(&scene->loop, &clock, "/nowhere", &scene->messenger, NULL),
-                     ERROR_OK);
+    scene->messenger = messenger_create(&scene->loop, &clock, "/nowhere");
     scene->incidents = "[]";
     scene->written = "ok";
     scene->message = (struct message){.kind = MESSAGE_INITIAL,

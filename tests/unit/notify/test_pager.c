@@ -63,7 +63,7 @@ TEST(a_long_detail_is_cut_between_characters) {
     stub_server_start(&server, &loop, answer, &received);
     (void)TEXT_COPY(receivers.pagerduty_url, server.url);
     (void)TEXT_COPY(receivers.webhook_url, server.url);
-    assert_int_equal(pager_create(&loop, &clock_system, "test", "n1", &pager, NULL), ERROR_OK);
+    pager = pager_create(&loop, &clock_system, "test", "n1");
     pager_configure(pager, &receivers);
     for (size_t i = 0; i < ARRAY_LENGTH(alarms); i++) {
         char detail[4096] = "";
@@ -116,7 +116,7 @@ TEST(a_beginning_soon_after_an_end_is_sent_twice) {
     assert_int_equal(uv_loop_init(&loop), 0);
     stub_server_start(&server, &loop, count_request, &count);
     (void)TEXT_COPY(receivers.webhook_url, server.url);
-    assert_int_equal(pager_create(&loop, &clock, "test", "n1", &pager, NULL), ERROR_OK);
+    pager = pager_create(&loop, &clock, "test", "n1");
     pager_configure(pager, &receivers);
     pager_begin(pager, &key, "zone", NULL);
     send_all(&loop, pager);

@@ -23,7 +23,8 @@ struct aws_client;
 
 /* --- sessions and clients --- */
 
-/* The session makes its own connections to STS, so options->http is not used. */
+/* The session makes its own connections to STS, so options->http is not used. Returns
+ * ERROR_INVALID if the path in AWS_CA_BUNDLE is too long. */
 enum error_code aws_session_create(const struct credentials_options *options,
                                    struct aws_session **ret_session, struct error *error);
 

@@ -32,9 +32,9 @@ struct aws_request {
 
 struct aws_http;
 
-/* The CA certificates come from AWS_CA_BUNDLE, or else from the system. */
-enum error_code aws_http_create(uv_loop_t *loop, const struct clock *clock,
-                                struct aws_http **ret_http, struct error *error);
+/* The CA certificates come from AWS_CA_BUNDLE, or else from the system. The caller must have
+ * checked that the variable's value fits into HTTP_CLIENT_CA_FILE_SIZE. */
+struct aws_http *aws_http_create(uv_loop_t *loop, const struct clock *clock);
 
 /* Makes `http` use and correct what `owner` knows of AWS's clock, so that a wrong local clock costs
  * only one refusal. `owner` must not begin to close before `http` does. */
@@ -49,7 +49,7 @@ void aws_http_send(struct aws_http *http, const struct aws_request *request,
  * program sends. */
 uint64_t aws_http_wall_ms(const struct aws_http *http);
 
-/* As http_client_close. */
+/* As http_client_close, but on_closed must not be NULL. */
 void aws_http_close(struct aws_http *http, void (*on_closed)(void *context), void *context);
 
 #endif

@@ -74,10 +74,7 @@ struct mongo_driver_options {
     void *context;
 };
 
-/* Creates the driver. This function never fails. It has the argument `error` only so that its
- * signature matches those of the other drivers. */
-enum error_code mongo_driver_create(const struct mongo_driver_options *options,
-                                    struct driver **ret_driver, struct error *error);
+struct driver *mongo_driver_create(const struct mongo_driver_options *options);
 
 /* Writes into `ret` the replica set's config that results from applying target->change to the
  * config `as_read`. `diff` describes the change for people, and is "" if nothing changes. Pure. */

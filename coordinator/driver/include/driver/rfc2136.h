@@ -32,7 +32,6 @@ struct rfc2136_options {
     uint32_t read_timeout_ms;
 };
 
-enum error_code rfc2136_create(const struct rfc2136_options *options, struct driver **ret_driver,
-                               struct error *error);
+struct driver *rfc2136_create(const struct rfc2136_options *options);
 
 #endif

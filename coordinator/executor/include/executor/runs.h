@@ -47,8 +47,7 @@ struct runs_options {
 
 struct runs;
 
-enum error_code runs_create(const struct runs_options *options, struct runs **ret,
-                            struct error *error);
+struct runs *runs_create(const struct runs_options *options);
 /* Call this when the node gains or loses the leadership. */
 void runs_lead(struct runs *runs, bool leads, uint64_t term);
 /* Call this after a log entry was applied. It only schedules a search for runs that have work to

@@ -19,6 +19,7 @@
 #define HTTP_CLIENT_RESPONSE_MAX ((size_t)4 * 1024 * 1024)
 #define HTTP_CLIENT_HEADER_MAX 12
 #define HTTP_CLIENT_ETAG_SIZE 64
+#define HTTP_CLIENT_CA_FILE_SIZE 1024
 #define HTTP_CLIENT_CALL_MAX 256 /* at once */
 #define HTTP_CLIENT_RETRY_AFTER_MAX_MS ((uint32_t)3600 * 1000)
 
@@ -85,9 +86,10 @@ struct http_client;
 /* Fires exactly once, never from inside http_client_send; nothing of the response outlives it. */
 typedef void (*http_response_cb)(void *context, const struct http_response *response);
 
-/* ca_file: instead of the system's CA certificates; NULL: those. */
-enum error_code http_client_create(uv_loop_t *loop, const struct clock *clock, const char *ca_file,
-                                   struct http_client **ret_http, struct error *error);
+/* `ca_file` replaces the system's CA certificates, unless it is NULL. Its path must fit into
+ * HTTP_CLIENT_CA_FILE_SIZE. Ends the process if there is no memory (base/allocate.h). */
+struct http_client *http_client_create(uv_loop_t *loop, const struct clock *clock,
+                                       const char *ca_file);
 
 /* Copies what it needs of the request. */
 void http_client_send(struct http_client *http, const struct http_request *request,
@@ -98,8 +100,8 @@ void http_client_send(struct http_client *http, const struct http_request *reque
 void http_client_fail(struct http_client *http, const struct error *error,
                       http_response_cb on_response, void *context);
 
-/* Every call that is still under way ends as CANCELLED, then on_closed fires and `http` is freed.
- * A send after it ends as CANCELLED too, as long as on_closed hasn't fired. */
+/* Every call that is still under way ends as CANCELLED, then on_closed fires, unless it is NULL,
+ * and `http` is freed. Until then, a further send ends as CANCELLED too. */
 void http_client_close(struct http_client *http, void (*on_closed)(void *context), void *context);
 
 /* http:// is for loopback only, or with allow_link_local for the addresses of AWS's own local

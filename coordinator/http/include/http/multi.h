@@ -23,8 +23,8 @@ struct http_multi {
     bool is_stopped;
 };
 
-/* False: out of memory, and there is nothing to close. */
-bool http_multi_init(struct http_multi *multi, uv_loop_t *loop, http_multi_done_cb on_done);
+/* Ends the process if there is no memory (base/allocate.h). */
+void http_multi_init(struct http_multi *multi, uv_loop_t *loop, http_multi_done_cb on_done);
 /* Stops libcurl's timer for good: a transfer that has not begun never does. */
 void http_multi_stop(struct http_multi *multi);
 /* Closes the kept connections. Remove all transfers first, and don't call this from on_done.

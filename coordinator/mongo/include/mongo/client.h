@@ -69,9 +69,8 @@ enum mongo_manner {
     MONGO_ONCE,       /* on a connection of its own, sent at most once */
 };
 
-/* thread_max 0: MONGO_THREAD_MAX. ERROR_NO_MEMORY. */
-enum error_code mongo_client_create(uv_loop_t *loop, uint32_t thread_max,
-                                    struct mongo_client **ret_client, struct error *error);
+/* thread_max 0: MONGO_THREAD_MAX. */
+struct mongo_client *mongo_client_create(uv_loop_t *loop, uint32_t thread_max);
 
 /* All links must have been destroyed. Calls on_closed once, from the loop, or at once if `client`
  * is NULL. Doesn't wait for threads that hang: they free their own memory when they return. */

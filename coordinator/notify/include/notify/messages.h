@@ -26,7 +26,7 @@ struct messages {
     bool is_closing;
 };
 
-enum error_code messages_open(struct messages *messages, uv_loop_t *loop, struct error *error);
+void messages_open(struct messages *messages, uv_loop_t *loop);
 /* Sends the messages that are due. Call this function twice a second. If `leads` is false, drops
  * the messages that are under way. */
 void messages_send_due(struct messages *messages, bool leads);
@@ -50,9 +50,8 @@ bool messages_send_for_run(struct messages *messages, const struct run *run,
 
 struct receiver_reach;
 
-enum error_code receiver_reach_create(const struct poller_options *options,
-                                      struct messages *messages, struct receiver_reach **ret,
-                                      struct error *error);
+struct receiver_reach *receiver_reach_create(const struct poller_options *options,
+                                             struct messages *messages);
 /* Adds the receivers that this node can't reach to the report. */
 void receiver_reach_add_to_report(struct receiver_reach *routes, struct report *report);
 

@@ -62,8 +62,7 @@ static inline bool message_outcome_is_final(enum message_outcome outcome) {
 struct messenger;
 
 /* secrets: the node's directory of secrets, which are read anew for each try. */
-enum error_code messenger_create(uv_loop_t *loop, const struct clock *clock, const char *secrets,
-                                 struct messenger **ret_messenger, struct error *error);
+struct messenger *messenger_create(uv_loop_t *loop, const struct clock *clock, const char *secrets);
 /* Queues a copy of the message for a copy of the receiver. No new try begins after within_ms, so 0
  * means a single try. Returns false, and never calls back, if the messenger is closing. */
 bool messenger_send(struct messenger *messenger, const struct notify_receiver *receiver,

@@ -31,8 +31,8 @@ struct pager_receivers {
 
 struct pager;
 
-enum error_code pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
-                             const char *node, struct pager **ret_pager, struct error *error);
+struct pager *pager_create(uv_loop_t *loop, const struct clock *clock, const char *cluster,
+                           const char *node);
 /* Replaces the receivers with a copy of `receivers`. A removed receiver gets nothing more. A new
  * receiver gets the incidents that are open. */
 void pager_configure(struct pager *pager, const struct pager_receivers *receivers);
