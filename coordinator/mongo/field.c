@@ -1,5 +1,5 @@
 /* Reads single fields of BSON documents that come from a server (see field.h). */
-#include "field.h"
+#include "mongo/field.h"
 
 #include <math.h>
 #include <string.h>

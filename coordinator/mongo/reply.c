@@ -6,7 +6,7 @@
 
 #include "base/text.h"
 #include "core/execution.h"
-#include "field.h"
+#include "mongo/field.h"
 #include "mongo/result.h"
 
 #define INDEX_MAX (UINT64_C(1) << 53) /* what a report can carry */

@@ -54,7 +54,6 @@ enum error_code config_unreadable_error(struct error *error);
  * type. */
 bool config_view_state(const struct driver_blob *state, bson_t *ret);
 bool config_view_members(const bson_t *config, bson_t *ret);
-bool config_view_inner(const bson_iter_t *iter, bson_t *ret);
 const char *config_text(const bson_t *document, const char *key);
 const char *config_tag(const bson_t *member, const char *name);
 bool config_is_arbiter(const bson_t *member);

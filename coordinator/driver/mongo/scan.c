@@ -12,6 +12,7 @@
 #include "config_rewrite.h"
 #include "base/allocate.h"
 #include "base/text.h"
+#include "mongo/field.h"
 #include "mongo/roster.h"
 #include "core/mongo_count.h"
 
@@ -213,8 +214,7 @@ static void on_config(void *context, const struct mongo_reply *reply) {
     }
     if (reply->result == MONGO_RESULT_OK &&
         mongo_read_config(reply->document, member->scan->region_tag, &member->answer.config) &&
-        bson_iter_init_find(&iter, reply->document, "config") &&
-        config_view_inner(&iter, &config)) {
+        bson_iter_init_find(&iter, reply->document, "config") && field_document(&iter, &config)) {
         member->config = bson_copy(&config);
         member->answer.has_config = true;
     }

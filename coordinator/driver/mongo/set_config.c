@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "mongo/field.h"
 
 enum error_code config_unreadable_error(struct error *error) {
     return error_set(error, ERROR_CORRUPT, "the replica set's config can't be read");
@@ -18,17 +19,6 @@ enum error_code config_unreadable_error(struct error *error) {
 bool config_view_state(const struct driver_blob *state, bson_t *ret) {
     return bson_init_static(ret, state->bytes, state->size_bytes) &&
            bson_validate(ret, BSON_VALIDATE_NONE, NULL);
-}
-
-/* Makes *ret refer to the nested BSON document at which `iter` stands, without copying that
- * document. */
-bool config_view_inner(const bson_iter_t *iter, bson_t *ret) {
-    const uint8_t *bytes = NULL;
-    uint32_t size_bytes = 0;
-    if (BSON_ITER_HOLDS_DOCUMENT(iter)) {
-        bson_iter_document(iter, &size_bytes, &bytes);
-    }
-    return bytes != NULL && bson_init_static(ret, bytes, size_bytes);
 }
 
 static bool view_array(const bson_iter_t *iter, bson_t *ret) {
@@ -60,7 +50,7 @@ const char *config_text(const bson_t *document, const char *key) {
 const char *config_tag(const bson_t *member, const char *name) {
     bson_iter_t iter;
     bson_t tags;
-    return bson_iter_init_find(&iter, member, "tags") && config_view_inner(&iter, &tags)
+    return bson_iter_init_find(&iter, member, "tags") && field_document(&iter, &tags)
                ? config_text(&tags, name)
                : NULL;
 }
@@ -144,7 +134,7 @@ static bool write_member(const bson_t *member, const struct rewrite *how,
         const char *key = bson_iter_key(&iter);
         if (text_equal(key, "tags") && takes_tags) {
             adds_tags = false;
-            ok = config_view_inner(&iter, &tags) && write_tags(&tags, how, change, to);
+            ok = field_document(&iter, &tags) && write_tags(&tags, how, change, to);
         } else if (text_equal(key, "priority") && change->sets_priority) {
             had_priority = true;
             ok = write_priority(&iter, change->priority, to);
@@ -190,7 +180,7 @@ static bool write_members(const bson_t *members, const struct rewrite *how, bson
     for (uint32_t i = 0; ok && bson_iter_next(&iter); i++) {
         const struct member_rewrite *change = how->members == NULL ? &nothing : &how->members[i];
         bson_t member;
-        ok = i < CONFIG_MEMBER_MAX && config_view_inner(&iter, &member) &&
+        ok = i < CONFIG_MEMBER_MAX && field_document(&iter, &member) &&
              (change->left_out || append_member(&member, how, change, &count, &out));
     }
     if (ok && how->added != NULL) {
@@ -254,7 +244,7 @@ static enum error_code read_fence(const bson_t *members, struct driver_reading *
     }
     while (bson_iter_next(&iter)) {
         bson_t member;
-        bool carries = config_view_inner(&iter, &member) && !config_is_arbiter(&member);
+        bool carries = field_document(&iter, &member) && !config_is_arbiter(&member);
         const char *fence = carries ? config_tag(&member, MONGO_FENCE_TAG) : NULL;
         if (fence == NULL) {
             /* This member carries no fence. That is normal for an arbiter, and for a member that

@@ -10,6 +10,7 @@
 
 #include "base/text.h"
 #include "config_rewrite.h"
+#include "mongo/field.h"
 
 enum { FIRST_PRIORITY = 10, WAS_SIZE = 32 };
 
@@ -35,8 +36,7 @@ static bool open_draft(const struct driver_blob *state, struct draft *ret) {
     bool ok = config_view_state(state, &ret->config) &&
               config_view_members(&ret->config, &members) && bson_iter_init(&iter, &members);
     while (ok && bson_iter_next(&iter)) {
-        ok =
-            ret->count < CONFIG_MEMBER_MAX && config_view_inner(&iter, &ret->members[ret->count++]);
+        ok = ret->count < CONFIG_MEMBER_MAX && field_document(&iter, &ret->members[ret->count++]);
     }
     return ok;
 }
