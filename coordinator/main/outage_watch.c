@@ -50,12 +50,9 @@ static void propose_news(struct poller *poller) {
     }
     poller_follow_spec(poller);
     struct facts facts;
-    struct command command;
     node_facts(watch->node, &facts);
-    memset(&command, 0, sizeof command);
-    command.kind = COMMAND_OUTAGE;
-    command.term = poller->term;
-    command.wall_ms = facts.wall_ms;
+    struct command command = {
+        .kind = COMMAND_OUTAGE, .term = poller->term, .wall_ms = facts.wall_ms};
     for (uint32_t s = 0; s < facts.state->spec.service_count; s++) {
         if (outage_find_news(&facts, s, &watch->memories[s], &command.outage)) {
             watch->outstanding++;

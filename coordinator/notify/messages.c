@@ -76,12 +76,9 @@ static void on_told_committed(void *context, enum error_code error, enum core_er
 static void propose_told(struct outgoing *outgoing) {
     struct messages *messages = outgoing->messages;
     struct replica_status status;
-    struct command command;
     replica_read_status(messages->replica, &status);
-    memset(&command, 0, sizeof command);
-    command.kind = COMMAND_TOLD;
-    command.term = status.term;
-    command.wall_ms = clock_wall_ms(messages->clock);
+    struct command command = {
+        .kind = COMMAND_TOLD, .term = status.term, .wall_ms = clock_wall_ms(messages->clock)};
     command.told = outgoing->told;
     outgoing->phase = COMMIT_PROPOSED;
     replica_propose(messages->replica, &command, on_told_committed, outgoing);

@@ -22,10 +22,7 @@ static void on_roster_proposed(void *context, enum error_code error, enum core_e
 
 static void propose_roster(struct observer *observer, uint32_t service,
                            const struct roster *roster) {
-    struct command command;
-    memset(&command, 0, sizeof command);
-    command.kind = COMMAND_ROSTER;
-    command.wall_ms = clock_wall_ms(observer->clock);
+    struct command command = {.kind = COMMAND_ROSTER, .wall_ms = clock_wall_ms(observer->clock)};
     command.roster = (struct command_roster){service, observer->spec_index, *roster};
     observer->roster_proposals++;
     observer->proposer.propose(observer->proposer.context, &command, on_roster_proposed, observer);

@@ -114,14 +114,11 @@ void replica_repair_peer(struct replica *replica, struct peer *peer) {
 }
 
 void replica_record_repair(struct replica *replica, struct peer *peer) {
-    struct command command;
     if (peer->unrecorded_index == 0 || !may_act(replica) ||
         !state_has(replica->state, FEATURE_DAMAGE)) {
         return;
     }
-    memset(&command, 0, sizeof command);
-    command.kind = COMMAND_DAMAGE;
-    command.wall_ms = clock_wall_ms(replica->clock);
+    struct command command = {.kind = COMMAND_DAMAGE, .wall_ms = clock_wall_ms(replica->clock)};
     command.halt.index = peer->unrecorded_index;
     command.halt.node_id = peer->config.id;
     peer->unrecorded_index = 0;

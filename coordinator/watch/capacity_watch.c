@@ -85,11 +85,9 @@ static void on_peak_proposed(void *context, enum error_code error, enum core_err
 }
 
 static void propose_peak(struct capacity_watch *watch, uint32_t copies) {
-    struct command command;
-    memset(&command, 0, sizeof command);
-    command.kind = COMMAND_PEAK;
-    command.term = watch->poller.term;
-    command.wall_ms = clock_wall_ms(watch->poller.options.clock);
+    struct command command = {.kind = COMMAND_PEAK,
+                              .term = watch->poller.term,
+                              .wall_ms = clock_wall_ms(watch->poller.options.clock)};
     command.peak = (struct command_peak){.service = watch->service,
                                          .capacity = watch->capacity,
                                          .copies = copies < COPIES_MAX ? copies : COPIES_MAX,
