@@ -106,11 +106,8 @@ static void fill_voteless(const struct mongo_view *view, struct database_target 
  * set's config. For a readmission, this function copies those saved settings to ret->left_out. It
  * does nothing if the member was already back in the config when the readmission was decided. */
 static void fill_left_out(const struct service *service, struct database_target *ret) {
-    const struct mongo_facts *facts = &service->execution.mongo.facts;
-    for (uint32_t i = 0; i < facts->member_count; i++) {
-        if (text_equal(facts->members[i].host, ret->hosts[0])) {
-            return;
-        }
+    if (mongo_find_member(&service->execution.mongo.facts, ret->hosts[0]) != NULL) {
+        return;
     }
     for (uint32_t i = 0; i < service->left_out_count; i++) {
         if (text_equal(service->left_out[i].host, ret->hosts[0])) {

@@ -153,22 +153,13 @@ bool probe_mongo_has_members(const struct probe_mongo *watch, uint32_t service, 
     return set != NULL && mongo_region_is_judged(set, region);
 }
 
-static bool tells_of(const struct mongo_facts *facts, const char *host) {
-    for (uint32_t i = 0; i < facts->member_count; i++) {
-        if (text_equal(facts->members[i].host, host)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* While no config is known, shows the hosts that are being asked as members that have only a host
  * and a trouble. */
 static void tell_seeds(const struct watched_set *set, struct mongo_facts *ret) {
     for (const struct watched_link *link = set->links;
          link != NULL && ret->member_count < MONGO_MEMBER_MAX; link = link->next) {
         const char *host = address_book_host(&set->book, link->address);
-        if (tells_of(ret, host)) {
+        if (mongo_find_member(ret, host) != NULL) {
             continue;
         }
         struct mongo_member *member = &ret->members[ret->member_count++];

@@ -111,10 +111,7 @@ void left_out_remember(struct service *service, const struct command_step *c) {
  * the record is dropped only if the member was in the config before this readmission. */
 void left_out_note_readmission(struct service *service) {
     const struct mongo_view *view = &service->execution.mongo;
-    for (uint32_t i = 0; i < view->facts.member_count; i++) {
-        if (text_equal(view->facts.members[i].host, view->readmit)) {
-            left_out_remove(service, view->readmit);
-            return;
-        }
+    if (mongo_find_member(&view->facts, view->readmit) != NULL) {
+        left_out_remove(service, view->readmit);
     }
 }

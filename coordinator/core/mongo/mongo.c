@@ -32,6 +32,15 @@ const char *mongo_non_member_text(const char *trouble) {
     return NULL;
 }
 
+const struct mongo_member *mongo_find_member(const struct mongo_facts *facts, const char *host) {
+    for (uint32_t i = 0; i < facts->member_count; i++) {
+        if (text_equal(facts->members[i].host, host)) {
+            return &facts->members[i];
+        }
+    }
+    return NULL;
+}
+
 bool mongo_member_fell_silent_in_rollback(const struct mongo_member *member) {
     return !member->answers && member->rollback_age_ms != MONGO_AGE_NEVER &&
            member->rollback_age_ms <= member->age_ms;

@@ -140,15 +140,6 @@ static const struct mongo_member *find_possible_primary(const struct mongo_op *o
     return NULL;
 }
 
-static const struct mongo_member *find_member(const struct mongo_view *view, const char *host) {
-    for (uint32_t i = 0; i < view->facts.member_count; i++) {
-        if (text_equal(view->facts.members[i].host, host)) {
-            return &view->facts.members[i];
-        }
-    }
-    return NULL;
-}
-
 /* --- the election --- */
 
 static void continue_election(void *context);
@@ -232,7 +223,7 @@ static void continue_election(void *context) {
     if (view.primary != NONE_INDEX && ends_at_primary(op, &view.facts.members[view.primary])) {
         return;
     }
-    const struct mongo_member *candidate = find_member(&view, election->candidate);
+    const struct mongo_member *candidate = mongo_find_member(&view.facts, election->candidate);
     if (candidate == NULL || !mongo_member_has_data(candidate)) {
         note_obstacle(op, "%.120s can't be promoted any more", election->candidate);
         give_up_election(op, RETRY_NOW);

@@ -107,12 +107,7 @@ void document_append_login_troubles(const struct facts *facts, uint32_t service,
 }
 
 bool set_has_left_out(const struct mongo_facts *set, const char *host) {
-    for (uint32_t i = 0; i < set->member_count; i++) {
-        if (text_equal(set->members[i].host, host)) {
-            return false;
-        }
-    }
-    return set->member_total > 0;
+    return set->member_total > 0 && mongo_find_member(set, host) == NULL;
 }
 
 bool set_would_impose(const struct left_out *left_out, const struct mongo_view *view) {

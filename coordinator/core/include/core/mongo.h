@@ -290,6 +290,9 @@ const char *mongo_state_text(enum mongo_state state);
  * meant to follow the server's host name in a sentence. Returns NULL for any other value. */
 const char *mongo_non_member_text(const char *trouble);
 
+/* Returns the member with this host, or NULL if the facts list none. */
+const struct mongo_member *mongo_find_member(const struct mongo_facts *facts, const char *host);
+
 /* Whether the member has stopped answering since it was seen in ROLLBACK. It may have exited, as a
  * server does when it can't roll back its writes. */
 bool mongo_member_fell_silent_in_rollback(const struct mongo_member *member);
