@@ -100,7 +100,7 @@ static void connect_line(struct line *line) {
     static const struct tls_stream_callbacks callbacks = {on_ready, on_data, on_closed};
     struct lines *lines = line->lines;
     struct error error;
-    frame_parser_init(&line->parser, FRAME_SET(FRAME_RESPONSE) | FRAME_SET(FRAME_REFUSED), 0);
+    frame_parser_init(&line->parser, FRAME_SET(FRAME_RESPONSE) | FRAME_SET(FRAME_REFUSED));
     if (tls_stream_connect(lines->loop, lines->identity, (const struct sockaddr *)&line->address,
                            OUTPUT_MAX_BYTES, &callbacks, line, &line->stream, &error) != ERROR_OK) {
         fail(line, error.code, error.message);

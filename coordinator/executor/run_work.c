@@ -267,7 +267,7 @@ static void begin_program(struct work *work, const struct run *run) {
         return;
     }
     struct command_run_step start = {.phase = RUN_STEP_STARTED, .node_id = state->nodes[node].id};
-    start.boot = reports[node] == NULL ? options->boot(options->context) : reports[node]->boot;
+    start.boot = reports[node] == NULL ? options->boot : reports[node]->boot;
     propose_step(work, &start);
 }
 

@@ -49,11 +49,6 @@ static void add_inspections(void *context, struct policy_input *input) {
         replica_find_difference(node->replica, &input->difference_index, &input->differing_node_id);
 }
 
-static uint64_t own_boot(void *context) {
-    const struct noctuad *node = context;
-    return node->boot;
-}
-
 static const struct report *find_node_report(void *context, uint64_t node_id) {
     const struct noctuad *node = context;
     return leader_report(node->leader, node_id);
@@ -429,7 +424,7 @@ static void start_workers(struct noctuad *node) {
         .loop = node->loop,
         .clock = node->clock,
         .proposer = proposer,
-        .boot = own_boot,
+        .boot = node->boot,
         .report = find_node_report,
         .plan_move = plan_for_run,
         .tell = send_run_message,

@@ -595,7 +595,7 @@ static const struct tls_stream_callbacks stream_callbacks = {on_ready, on_data, 
 static struct connection *connection_create(struct peers *peers, struct link *link) {
     struct connection *connection = allocate_zeroed(sizeof *connection);
     *connection = (struct connection){.peers = peers, .link = link, .state = CONNECTION_TLS};
-    frame_parser_init(&connection->parser, 0, 0);
+    frame_parser_init(&connection->parser, 0);
     buffer_init(&connection->report.payload, FRAME_REPORT_MAX_BYTES);
     int rv = uv_timer_init(peers->loop, &connection->timer);
     assert(rv == 0);

@@ -41,13 +41,8 @@ void frame_encode_header(enum frame_type type, size_t payload_bytes,
     ret_header[7] = (uint8_t)payload_bytes;
 }
 
-void frame_parser_init(struct frame_parser *parser, uint64_t types, uint32_t snapshot_max_bytes) {
-    *parser = (struct frame_parser){
-        .types = types,
-        .snapshot_max_bytes =
-            snapshot_max_bytes != 0 ? snapshot_max_bytes : FRAME_SNAPSHOT_MAX_BYTES,
-    };
-    assert(parser->snapshot_max_bytes <= FRAME_SNAPSHOT_MAX_BYTES);
+void frame_parser_init(struct frame_parser *parser, uint64_t types) {
+    *parser = (struct frame_parser){.types = types};
     buffer_init(&parser->payload, FRAME_SNAPSHOT_MAX_BYTES);
 }
 
@@ -81,7 +76,7 @@ static enum error_code check_header(const struct frame_parser *parser, struct er
                          header[3]);
     }
     uint32_t size = header_size(header);
-    uint32_t limit = type == FRAME_SNAPSHOT ? parser->snapshot_max_bytes : frame_max_bytes(type);
+    uint32_t limit = frame_max_bytes(type);
     if (size > limit) {
         return error_set(error, ERROR_LIMIT, "frame %s of %u bytes, the limit is %u",
                          frame_type_text(type), size, limit);

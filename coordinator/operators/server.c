@@ -42,7 +42,7 @@ void operator_client_close(struct operator_client *client) {
 void operator_client_add(struct operator_server *server, struct operator_client *client) {
     client->server = server;
     client->active_ms = clock_boottime_ms(&server->clock);
-    frame_parser_init(&client->parser, FRAME_SET(FRAME_REQUEST) | FRAME_SET(FRAME_HELLO), 0);
+    frame_parser_init(&client->parser, FRAME_SET(FRAME_REQUEST) | FRAME_SET(FRAME_HELLO));
     client->next = server->clients;
     server->clients = client;
     server->connection_count += client->stream != NULL;

@@ -209,7 +209,7 @@ static void connect_client(struct load *load, const char *endpoint) {
     (void)snprintf(client->service, sizeof client->service, "%.48s%u", load->options.service,
                    (unsigned)load->client_count);
     entropy_system.fill(entropy_system.context, client->id, sizeof client->id);
-    frame_parser_init(&client->parser, FRAME_SET(FRAME_RESPONSE), 0);
+    frame_parser_init(&client->parser, FRAME_SET(FRAME_RESPONSE));
     if (tls_stream_connect(&load->loop, load->identity, (const struct sockaddr *)&client->address,
                            BUFFERED_MAX_BYTES, &callbacks, client, &client->stream,
                            &error) != ERROR_OK) {

@@ -8,8 +8,6 @@
 #include "fuzz.h"
 #include "net/frame.h"
 
-#define SNAPSHOT_MAX_BYTES (256 * 1024)
-
 static bool on_frame(enum frame_type type, const uint8_t *payload, size_t size_bytes,
                      void *context) {
     struct buffer *seen = context;
@@ -26,7 +24,7 @@ static enum error_code feed(const uint8_t *data, size_t size, uint64_t types, si
     struct frame_parser parser;
     struct error error;
     enum error_code code = ERROR_OK;
-    frame_parser_init(&parser, types, SNAPSHOT_MAX_BYTES);
+    frame_parser_init(&parser, types);
     for (size_t at = 0; at < size && code == ERROR_OK; at += piece) {
         size_t now = size - at < piece ? size - at : piece;
         code = frame_parser_feed(&parser, data + at, now, on_frame, seen, &error);

@@ -118,7 +118,7 @@ static void check_output(const struct buffer *output) {
     struct frame_parser parser;
     struct error error;
     uint32_t count = 0;
-    frame_parser_init(&parser, FRAME_SET_PEER, 0);
+    frame_parser_init(&parser, FRAME_SET_PEER);
     if (output->size_bytes > 0) {
         assert(frame_parser_feed(&parser, output->data, output->size_bytes, count_frame, &count,
                                  &error) == ERROR_OK);

@@ -220,7 +220,7 @@ static unsigned count_replies(const struct tls_stream *stream) {
     struct frame_parser parser;
     struct error error;
     unsigned count = 0;
-    frame_parser_init(&parser, FRAME_SET(FRAME_RESPONSE), 0);
+    frame_parser_init(&parser, FRAME_SET(FRAME_RESPONSE));
     if (stream->output.size_bytes > 0) {
         assert(frame_parser_feed(&parser, stream->output.data, stream->output.size_bytes, on_reply,
                                  &count, &error) == ERROR_OK);

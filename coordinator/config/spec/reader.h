@@ -42,9 +42,8 @@ struct spec_reader {
     struct notify notify; /* only for checking; the leader parses it again */
 };
 
-/* The service that is being read. `spec` and `findings` are those of `reader`. */
+/* The service that is being read. `spec` and `findings` are those of the spec_reader. */
 struct service_reader {
-    struct spec_reader *reader;
     struct spec *spec;
     struct spec_findings *findings;
     struct spec_service *service;

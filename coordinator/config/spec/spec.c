@@ -242,7 +242,7 @@ static void read_service(struct spec_reader *reader, const struct yaml_node *nod
         return;
     }
     spec->service_count++;
-    struct service_reader s = {reader, spec, reader->findings, &spec->services[place],
+    struct service_reader s = {spec, reader->findings, &spec->services[place],
                                &reader->services[place]};
     s.places->node = node;
     value_read_name(node, "a service", s.service->name, reader->findings);

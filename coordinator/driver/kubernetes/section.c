@@ -85,13 +85,13 @@ static void check_keys(const struct section_view *view) {
 static void read_kubernetes_section(const struct service_reader *service_reader,
                                     const struct yaml_node *node,
                                     char settings[CAPACITY_SETTINGS_SIZE]) {
-    uint32_t errors_before = service_reader->reader->findings->error_count;
+    uint32_t errors_before = service_reader->findings->error_count;
     if (settings_write(service_reader, node, &kubernetes_keys, &kubernetes_settings, settings)) {
         settings_check_regions(service_reader, node, settings, check_keys);
         settings_need(service_reader, node, "context", "kubeconfig");
         settings_need(service_reader, node, "external_id", "role");
     }
-    if (service_reader->reader->findings->error_count == errors_before) {
+    if (service_reader->findings->error_count == errors_before) {
         settings_check_regions(service_reader, node, settings, check_own_object);
     }
 }

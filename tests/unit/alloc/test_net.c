@@ -28,7 +28,7 @@ static bool frames(void) {
     struct error error;
     enum error_code code = ERROR_OK;
     seen = 0;
-    frame_parser_init(&parser, FRAME_SET(FRAME_RAFT), 1024 * 1024);
+    frame_parser_init(&parser, FRAME_SET(FRAME_RAFT));
     for (size_t at = 0; at < sizeof stream && code == ERROR_OK; at += 4096) {
         size_t left = sizeof stream - at;
         code = frame_parser_feed(&parser, stream + at, left < 4096 ? left : 4096, on_frame, NULL,

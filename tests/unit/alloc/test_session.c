@@ -132,7 +132,7 @@ static int read_answer(const struct buffer *output) {
     struct frame_parser parser;
     struct error error;
     int answer = -1;
-    frame_parser_init(&parser, FRAME_SET(FRAME_RESPONSE), 0);
+    frame_parser_init(&parser, FRAME_SET(FRAME_RESPONSE));
     assert_int_equal(
         frame_parser_feed(&parser, output->data, output->size_bytes, on_reply, &answer, &error),
         ERROR_OK);

@@ -72,7 +72,7 @@ TEST(test_any_pieces) {
         struct frame_parser parser;
         struct seen seen = {0};
         struct error error;
-        frame_parser_init(&parser, FRAME_SET_PEER, 0);
+        frame_parser_init(&parser, FRAME_SET_PEER);
         size_t longest = run == 0 ? 1 : run == 1 ? stream.size_bytes : 1 + kit_random(20000);
         for (size_t at = 0; at < stream.size_bytes;) {
             size_t piece = run < 2 ? longest : 1 + kit_random(longest);
@@ -98,7 +98,7 @@ static void expect_refused(const uint8_t *header, uint64_t types, enum error_cod
         struct seen seen = {0};
         struct error error;
         enum error_code got = ERROR_OK;
-        frame_parser_init(&parser, types, 1024 * 1024);
+        frame_parser_init(&parser, types);
         for (size_t at = 0; at < FRAME_HEADER_BYTES; at += piece) {
             assert_int_equal(got, ERROR_OK);
             got = frame_parser_feed(&parser, header + at, piece, on_frame, &seen, &error);
@@ -142,7 +142,7 @@ TEST(test_limits) {
 #undef X
     };
     for (size_t i = 0; i < sizeof types / sizeof types[0]; i++) {
-        uint32_t limit = types[i] == FRAME_SNAPSHOT ? 1024 * 1024 : frame_max_bytes(types[i]);
+        uint32_t limit = frame_max_bytes(types[i]);
         uint64_t all = FRAME_SET_PEER | FRAME_SET_API;
         uint8_t header[FRAME_HEADER_BYTES] = {FRAME_VERSION, (uint8_t)types[i]};
         for (unsigned step = 1; step <= 2; step++) {
@@ -155,7 +155,7 @@ TEST(test_limits) {
         struct frame_parser parser;
         struct seen seen = {0};
         struct error error;
-        frame_parser_init(&parser, all, 1024 * 1024);
+        frame_parser_init(&parser, all);
         frame_encode_header(types[i], limit, header);
         assert_int_equal(frame_parser_feed(&parser, header, sizeof header, on_frame, &seen, &error),
                          ERROR_OK);
@@ -175,7 +175,7 @@ TEST(test_stop) {
     struct seen seen = {.stop_after = 3};
     struct error error;
     fill(&stream);
-    frame_parser_init(&parser, FRAME_SET_PEER, 0);
+    frame_parser_init(&parser, FRAME_SET_PEER);
     assert_int_equal(
         frame_parser_feed(&parser, stream.data, stream.size_bytes, on_frame, &seen, &error),
         ERROR_OK);
@@ -203,7 +203,7 @@ TEST(test_noise) {
             noise[1] = (uint8_t)(noise[1] % 21);
             memset(noise + 2, 0, 5);
         }
-        frame_parser_init(&parser, FRAME_SET_PEER, 0);
+        frame_parser_init(&parser, FRAME_SET_PEER);
         (void)frame_parser_feed(&parser, noise, sizeof noise, on_frame, &seen, &error);
         frame_parser_finish(&parser);
     }

@@ -73,7 +73,7 @@ static void fake_connect(const char *identity) {
     struct sockaddr_in address;
     struct error error;
     memset(&fake, 0, sizeof fake);
-    frame_parser_init(&fake.parser, FRAME_SET_PEER, 0);
+    frame_parser_init(&fake.parser, FRAME_SET_PEER);
     assert_int_equal(uv_ip4_addr("127.0.0.1", REAL.port, &address), 0);
     assert_int_equal(tls_stream_connect(kit_loop(), kit_identity(identity),
                                         (struct sockaddr *)&address, 1 << 20, &callbacks, NULL,
@@ -396,7 +396,7 @@ TEST(test_replaced, begin, finish) {
     assert_int_equal(REAL.ups[1], 2);
     assert_int_equal(REAL.downs[1], 1);
     assert_true(REAL.up[1]);
-    frame_parser_init(&fake.parser, FRAME_SET_PEER, 0);
+    frame_parser_init(&fake.parser, FRAME_SET_PEER);
     fake.stream = new_stream;
 }
 

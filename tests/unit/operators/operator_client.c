@@ -47,7 +47,7 @@ void tester_connect(struct tester *tester, uv_loop_t *loop, struct tls_identity 
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     struct error error;
     memset(tester, 0, sizeof *tester);
-    frame_parser_init(&tester->parser, FRAME_SET(FRAME_RESPONSE), 0);
+    frame_parser_init(&tester->parser, FRAME_SET(FRAME_RESPONSE));
     assert_int_equal(tls_stream_connect(loop, identity, (struct sockaddr *)&address,
                                         8 * 1024 * 1024, &callbacks, tester, &tester->stream,
                                         &error),

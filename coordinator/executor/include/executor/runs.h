@@ -26,9 +26,8 @@ struct runs_options {
     struct driver *drivers[TARGET_KIND_COUNT];
 
     struct proposer proposer;
-    /* `boot` returns this process's boot number, which rises with each start of noctuad. `report`
-     * returns a node's last report, or NULL if the node has sent none in this Raft term. */
-    uint64_t (*boot)(void *context);
+    uint64_t boot; /* this process's boot number, which rises with each start of noctuad */
+    /* Returns a node's last report, or NULL if the node has sent none in this Raft term. */
     const struct report *(*report)(void *context, uint64_t node_id);
     /* Plans the move that the run's current step asks for. Returns false, and fills in `why`, if
      * the move can't begin now. */

@@ -49,7 +49,6 @@ struct probe_facts {
      * until the first probe has ended. */
     const char *code;
     uint32_t http_status; /* 0 if there was no HTTP response */
-    uint32_t duration_ms; /* how long the last probe took */
     uint64_t failing_ms;  /* how long the check has been failing; 0 if it passes */
     /* `errors_percent` is the percentage of the check's recent probes that failed.
      * `errors_day_percent` is the highest value that this percentage has had in the last 24

@@ -24,8 +24,8 @@ enum {
     FRAME_CONTROL_MAX_BYTES = 4 * 1024,
     FRAME_REPORT_MAX_BYTES = 512 * 1024,
     FRAME_RAFT_MAX_BYTES = 8 * 1024 * 1024 + 64 * 1024, /* 8 MiB of entries and their heads */
-    FRAME_SNAPSHOT_MAX_BYTES = 64 * 1024 * 1024,        /* default; see frame_parser_init */
-    FRAME_REQUEST_MAX_BYTES = 2 * 1024 * 1024,          /* a spec and what goes with it */
+    FRAME_SNAPSHOT_MAX_BYTES = 64 * 1024 * 1024,
+    FRAME_REQUEST_MAX_BYTES = 2 * 1024 * 1024, /* a spec and what goes with it */
     FRAME_RESPONSE_MAX_BYTES = 8 * 1024 * 1024,
     FRAME_PASSED_HEAD_BYTES = 1024, /* who asked, around a request or response */
 };
@@ -64,7 +64,6 @@ enum frame_type {
 
 struct frame_parser {
     uint64_t types;
-    uint32_t snapshot_max_bytes;
     uint8_t header[FRAME_HEADER_BYTES];
     uint8_t header_bytes; /* how many bytes of the header have arrived */
     bool failed;
@@ -72,9 +71,8 @@ struct frame_parser {
     struct buffer payload;
 };
 
-/* `types` is the set of accepted types, made with FRAME_SET. If snapshot_max_bytes is 0,
- * FRAME_SNAPSHOT_MAX_BYTES applies. */
-void frame_parser_init(struct frame_parser *parser, uint64_t types, uint32_t snapshot_max_bytes);
+/* `types` is the set of accepted types, made with FRAME_SET. */
+void frame_parser_init(struct frame_parser *parser, uint64_t types);
 void frame_parser_finish(struct frame_parser *parser);
 /* Changes the accepted types from the next frame on. May be called in a frame's callback. */
 void frame_parser_set_types(struct frame_parser *parser, uint64_t types);
@@ -93,7 +91,7 @@ enum error_code frame_parser_feed(struct frame_parser *parser, const void *bytes
 /* Returns the largest payload of a type, or 0 for an unknown type. */
 uint32_t frame_max_bytes(enum frame_type type);
 const char *frame_type_text(unsigned type); /* "?" when there is none */
-/* Asserts that the size is within FRAME_SNAPSHOT_MAX_BYTES or the type's limit. */
+/* Asserts that the size is within the type's limit. */
 void frame_encode_header(enum frame_type type, size_t payload_bytes,
                          uint8_t ret_header[FRAME_HEADER_BYTES]);
 
