@@ -83,8 +83,7 @@ bool task_end_if_records_must_stay(struct task *task, uint32_t service,
         return false;
     }
     struct driver_target target;
-    struct driver_reading reading = {.state.size_bytes = records->size_bytes};
-    memcpy(reading.state.bytes, records->bytes, records->size_bytes);
+    struct driver_reading reading = {.state = *records};
     target_of_zone(state, service, step->zone, &target);
     const struct zone_view view = {state, service, step->zone, &target.zone, &reading};
     uint32_t region = zone_points_only_to(&view);

@@ -16,14 +16,12 @@
 #include "driver/zone_records.h"
 #include "test_point.h"
 
-static void copy_blob(struct blob *to, const struct driver_blob *from) {
-    assert(from->size_bytes <= DRIVER_STATE_MAX);
+static void copy_blob(struct blob *to, const struct blob *from) {
+    assert(from->size_bytes <= BLOB_SIZE);
     to->used = true;
     to->size_bytes = from->size_bytes;
     memcpy(to->bytes, from->bytes, from->size_bytes);
 }
-
-_Static_assert(DRIVER_STATE_MAX <= BLOB_SIZE, "every state that a driver reads can be committed");
 
 /* Returns false if the target's fence comes from a move that the group doesn't remember, because
  * the fence's epoch is above that of every recorded move of the service. This happens when the
@@ -56,7 +54,7 @@ static bool knows_fence(const struct state *state, uint32_t service,
  * only adds a fence: it wouldn't correct an object that sends users to the wrong region. */
 static bool latch_matches_region(const struct driver_target *target,
                                  const struct driver_reading *reading, struct error *error) {
-    struct driver_blob desired;
+    struct blob desired;
     char diff[REASON_SIZE] = "";
     if (reading->state.size_bytes > 0) {
         latch_desired(&target->latch, &reading->state, &desired, diff, sizeof diff);
@@ -136,10 +134,10 @@ static bool repair_still_applies(const struct zone_view *view) {
 /* Computes what the step should write: the latch's object, the replica set's config or the zone's
  * records. `diff` receives the difference from what was read, as text for people. */
 static enum error_code compute_desired(const struct zone_view *view,
-                                       const struct driver_target *target, struct driver_blob *ret,
+                                       const struct driver_target *target, struct blob *ret,
                                        char diff[REASON_SIZE], struct error *error) {
     const struct execution *execution = &view->state->services[view->service].execution;
-    const struct driver_blob *read = &view->reading->state;
+    const struct blob *read = &view->reading->state;
     if (execution->kind == EXECUTION_PREPARE) {
         return zone_armed(view, ret, diff, REASON_SIZE, error);
     }
@@ -227,7 +225,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     if (!step_kinds[step->kind].has_states) {
         return ERROR_OK;
     }
-    struct driver_blob desired;
+    struct blob desired;
     char diff[REASON_SIZE];
     if (reading->obstacle[0] != '\0') {
         return error_set(error, ERROR_CONFLICT, "%.200s", reading->obstacle);

@@ -138,8 +138,6 @@ static void send_attempt(struct task *task, uint32_t service) {
     const struct state *state = executor_state(task->executor);
     const struct step *step = task_step(task, service);
     struct driver_target target;
-    struct driver_blob before;
-    struct driver_blob after;
     char eid[EID_SIZE];
     char fence[FENCE_SIZE];
     if (!task_target(task, service, &target, eid)) {
@@ -159,14 +157,8 @@ static void send_attempt(struct task *task, uint32_t service) {
         .deadline_boottime_ms = task_send_until_ms(task->proposed_ms, &target),
     };
     if (step_kinds[step->kind].has_states) {
-        const struct blob *from = &state->blobs[step->state_before];
-        const struct blob *to = &state->blobs[step->state_after];
-        before.size_bytes = from->size_bytes;
-        memcpy(before.bytes, from->bytes, from->size_bytes);
-        after.size_bytes = to->size_bytes;
-        memcpy(after.bytes, to->bytes, to->size_bytes);
-        change.state_before = &before;
-        change.state_after = &after;
+        change.state_before = &state->blobs[step->state_before];
+        change.state_after = &state->blobs[step->state_after];
     }
     task->sending = ACTION_ATTEMPT;
     task->sync_change_id[0] = '\0';
@@ -309,7 +301,7 @@ static void carry_out_action(struct task *task, uint32_t service,
 }
 
 static bool state_is_as_before(const struct state *state, const struct step *step,
-                               const struct driver_blob *read) {
+                               const struct blob *read) {
     if (step->state_before >= BLOB_MAX) {
         /* The step changes only the fence, so there is no recorded content to compare. */
         return true;
@@ -383,9 +375,7 @@ static bool ends_without_priority(struct task *task, uint32_t service) {
 
 static void on_read_to_resolve(void *context, const struct error *error,
                                const struct driver_reading *reading) {
-    static const struct driver_reading nothing = {.sync = DRIVER_SYNC_NOT_ASKED};
-    static const enum target_sync syncs[] = {TARGET_PENDING, TARGET_INSYNC, TARGET_NO_SUCH_CHANGE,
-                                             TARGET_NOT_ASKED};
+    static const struct driver_reading nothing = {.sync = TARGET_NOT_ASKED};
     struct task *task = context;
     uint32_t service;
     if (!task_locate(task, &service)) {
@@ -412,8 +402,7 @@ static void on_read_to_resolve(void *context, const struct error *error,
     task_keep_fence(task, reading);
     task_note_fence(task, reading);
     struct target_reading seen = {
-        .sync =
-            change_wrote(task, service, task->fence_read) ? syncs[reading->sync] : TARGET_NOT_ASKED,
+        .sync = change_wrote(task, service, task->fence_read) ? reading->sync : TARGET_NOT_ASKED,
         .fence_present = reading->fence_present,
         .fence = task->fence_read,
         .state_as_before = state_is_as_before(state, step, &reading->state),

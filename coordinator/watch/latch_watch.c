@@ -220,7 +220,7 @@ struct survey {
     struct driver_target target; /* the target of the request under way */
     uint32_t zone;
     struct latch_findings found;
-    struct driver_blob states[ZONE_MAX];
+    struct blob states[ZONE_MAX];
     latch_surveyed_cb on_looked;
     void *context;
 };

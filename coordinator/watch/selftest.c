@@ -225,7 +225,7 @@ static void send_trial(struct selftest *test) {
     struct driver_target target = move_target(test);
     struct driver_change change = {.fence_before = text_of(test, trial->expects.fence, before),
                                    .fence_after = text_of(test, trial->writes.fence, after)};
-    struct driver_blob wanted;
+    struct blob wanted;
     if (test->check == SELFTEST_NEW_RECORD) {
         target = record_target(test, test->plan.id);
         change.fence_before = NULL;
@@ -334,12 +334,12 @@ static void judge_domain(struct selftest *test, const struct driver_reading *rea
 }
 
 static void judge_sync(struct selftest *test, const struct driver_reading *reading) {
-    if (reading->sync == DRIVER_SYNC_INSYNC) {
+    if (reading->sync == TARGET_INSYNC) {
         selftest_note_time(test, test->changed_ms, poller_now_ms(&test->poller));
         selftest_end_check(test, SELFTEST_PASSED, "");
-    } else if (reading->sync == DRIVER_SYNC_NO_SUCH_CHANGE) {
+    } else if (reading->sync == TARGET_NO_SUCH_CHANGE) {
         selftest_retry_or_fail(test, SELFTEST_NOT_APPLIED, "");
-    } else if (reading->sync == DRIVER_SYNC_NOT_ASKED) {
+    } else if (reading->sync == TARGET_NOT_ASKED) {
         selftest_end_check(test, SELFTEST_REPLY_LOST, "");
     } else {
         selftest_poll_again(test);

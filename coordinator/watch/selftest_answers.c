@@ -131,7 +131,7 @@ static void on_object_read(void *context, const struct error *error,
         return;
     }
     const struct driver_target target = timer_target(test);
-    struct driver_blob wanted;
+    struct blob wanted;
     char diff[REASON_SIZE];
     latch_desired(&target.latch, &reading->state, &wanted, diff, sizeof diff);
     const struct driver_change change = {.state_before = &reading->state,

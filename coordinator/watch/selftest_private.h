@@ -52,7 +52,7 @@ struct selftest {
 
     /* The self-test's TXT record as the driver read it after its creation ([0]) and after its first
      * change ([1]). Later changes state one of these as the value that they expect to find. */
-    struct driver_blob states[2];
+    struct blob states[2];
     char change_id[DRIVER_CHANGE_ID_MAX];
 
     /* When the awaited change was accepted, and when a name server last showed it. */

@@ -163,7 +163,7 @@ static enum mongo_concern relevant_write_concern(const struct service *service,
  * by somebody else). */
 static void judge_latch(const struct state *state, uint32_t s, const struct driver_target *target,
                         const struct driver_reading *reading, struct inspection *finding) {
-    struct driver_blob desired;
+    struct blob desired;
     char diff[REASON_SIZE - 64];
     if (!reading->fence_present) {
         finding->facts.result = TARGET_UNREADABLE;

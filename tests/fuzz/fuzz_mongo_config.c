@@ -30,7 +30,7 @@ static bool read_config(const bson_t *config, struct mongo_config *ret) {
     return known;
 }
 
-static void read_state(const struct driver_blob *state, struct mongo_config *ret) {
+static void read_state(const struct blob *state, struct mongo_config *ret) {
     bson_t config;
     bool known =
         bson_init_static(&config, state->bytes, state->size_bytes) && read_config(&config, ret);
@@ -120,7 +120,7 @@ static void check_order(const struct mongo_config *before, const struct mongo_co
     }
 }
 
-static bool is_same(const struct driver_blob *a, const struct driver_blob *b) {
+static bool is_same(const struct blob *a, const struct blob *b) {
     return a->size_bytes == b->size_bytes && memcmp(a->bytes, b->bytes, a->size_bytes) == 0;
 }
 
@@ -134,7 +134,7 @@ static bool split(const bson_t *config, struct driver_reading *ret) {
     return code == ERROR_OK;
 }
 
-static void check_join(const struct driver_blob *state, const struct mongo_config *before,
+static void check_join(const struct blob *state, const struct mongo_config *before,
                        uint64_t version, struct driver_reading *ret) {
     static struct mongo_config after;
     struct error error;
@@ -158,7 +158,7 @@ static void check_join(const struct driver_blob *state, const struct mongo_confi
     bson_destroy(&written);
 }
 
-static void check_round_trip(const struct driver_blob *state, const struct mongo_config *before) {
+static void check_round_trip(const struct blob *state, const struct mongo_config *before) {
     static struct driver_reading once, twice, bare;
     bson_t view;
     bool known = bson_init_static(&view, state->bytes, state->size_bytes) && split(&view, &bare);
@@ -171,10 +171,9 @@ static void check_round_trip(const struct driver_blob *state, const struct mongo
 
 /* --- what moves change --- */
 
-static bool prefer(const struct driver_blob *state, const struct mongo_config *before,
-                   struct driver_blob *ret) {
+static bool prefer(const struct blob *state, const struct mongo_config *before, struct blob *ret) {
     static struct mongo_config after;
-    static struct driver_blob again;
+    static struct blob again;
     struct error error;
     char diff[256];
     enum error_code code =
@@ -195,8 +194,8 @@ static bool prefer(const struct driver_blob *state, const struct mongo_config *b
     return true;
 }
 
-static bool force(const struct driver_blob *state, const struct mongo_config *before,
-                  const struct mongo_hosts *dead, struct driver_blob *ret) {
+static bool force(const struct blob *state, const struct mongo_config *before,
+                  const struct mongo_hosts *dead, struct blob *ret) {
     static struct mongo_config after;
     struct error error;
     char diff[256];
@@ -224,9 +223,9 @@ static bool force(const struct driver_blob *state, const struct mongo_config *be
     return true;
 }
 
-static enum error_code readmit(struct driver_blob *state, const char *host,
+static enum error_code readmit(struct blob *state, const char *host,
                                const struct left_out *document) {
-    static struct driver_blob changed;
+    static struct blob changed;
     struct error error;
     char diff[256];
     enum error_code code = mongo_config_readmit(state, host, document, TAG, &spelled, &changed,
@@ -248,7 +247,7 @@ static bool can_be_kept(const struct left_out *left_out) {
 }
 
 /* First without a vote, and then with it. */
-static void come_back(struct driver_blob *state, const struct mongo_config_member *was,
+static void come_back(struct blob *state, const struct mongo_config_member *was,
                       const struct left_out *left_out) {
     static struct mongo_config now;
     static const struct left_out is_in;
@@ -277,9 +276,9 @@ static void come_back(struct driver_blob *state, const struct mongo_config_membe
     }
 }
 
-static void lose_some(const struct driver_blob *state, const struct mongo_config *before,
+static void lose_some(const struct blob *state, const struct mongo_config *before,
                       uint8_t dead_bits) {
-    static struct driver_blob forced;
+    static struct blob forced;
     static struct left_out list[MONGO_MEMBER_MAX];
     struct mongo_hosts dead = {0};
     struct error error;
@@ -310,7 +309,7 @@ static bson_t *take_config(const uint8_t *data, size_t size, bool is_json) {
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     static struct mongo_config before;
     static struct driver_reading reading;
-    static struct driver_blob preferred;
+    static struct blob preferred;
     uint8_t mode = fuzz_take(&data, &size);
     uint8_t dead = fuzz_take(&data, &size);
     region = regions[mode % ARRAY_LENGTH(regions)];

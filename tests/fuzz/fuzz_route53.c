@@ -31,7 +31,7 @@ static void check_record(const struct zone_record *record) {
 
 /* Takes the records over. */
 static void check_list(struct zone_records *records) {
-    static struct driver_blob once, twice;
+    static struct blob once, twice;
     struct zone_records *again = NULL;
     struct error error;
     if (records->count > 0 && zone_records_to_blob(records, &once, &error) == ERROR_OK &&

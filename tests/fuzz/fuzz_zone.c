@@ -69,7 +69,7 @@ static void append_set(const struct spec_record *record, const struct driver_rec
 }
 
 static void make_state(const struct spec_service *service, uint32_t zone,
-                       const struct zone_target *target, struct driver_blob *ret) {
+                       const struct zone_target *target, struct blob *ret) {
     struct buffer text;
     struct xml_document document;
     struct error error;
@@ -104,7 +104,7 @@ static void fail(const char *what, const struct error *error) {
 static void check_move(const struct state *state, uint32_t s, uint32_t zone, uint32_t region) {
     static struct driver_target target;
     static struct driver_reading reading;
-    static struct driver_blob after;
+    static struct blob after;
     struct route53_reader *reader = NULL;
     struct error error;
     struct buffer body;

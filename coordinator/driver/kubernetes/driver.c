@@ -38,7 +38,7 @@ struct kubernetes_driver {
 
 /* The requests that an operation can send. Keep the reads before CHANGE_AUTOSCALER: the code tests
  * `step >= CHANGE_AUTOSCALER` to find out whether a request is a patch. */
-enum step { READ_OBJECT, READ_AUTOSCALERS, READ_QUOTAS, CHANGE_AUTOSCALER, CHANGE_OBJECT };
+enum request { READ_OBJECT, READ_AUTOSCALERS, READ_QUOTAS, CHANGE_AUTOSCALER, CHANGE_OBJECT };
 
 struct operation {
     struct kubernetes_driver *driver;
@@ -48,7 +48,7 @@ struct operation {
     /* If Noctua uses the namespace `default` but the kubeconfig names another namespace, this is
      * that other namespace, for a warning. Otherwise it is "". */
     char other_namespace[KUBERNETES_NAMESPACE_SIZE];
-    enum step step;
+    enum request step;
     /* An operation has up to two patches: one for the Deployment or StatefulSet, and one for its
      * autoscaler. `turn` counts how many of the two have been started or skipped as unnecessary.
      * kubernetes_part_in_turn gives their order. */
@@ -273,7 +273,7 @@ static void on_connection(void *context, const struct error *error,
     }
 }
 
-static void start_step(struct operation *op, enum step step, bool refused) {
+static void start_step(struct operation *op, enum request step, bool refused) {
     assert(step != CHANGE_AUTOSCALER || op->scalers != NULL);
     op->step = step;
     if (op->driver->closing) {

@@ -147,7 +147,7 @@ static void handle_get_reply(struct operation *op, const struct http_response *r
         (void)TEXT_COPY(op->etag, response->etag);
     }
     if (op->on_read != NULL) {
-        struct driver_reading reading = {.sync = DRIVER_SYNC_INSYNC,
+        struct driver_reading reading = {.sync = TARGET_INSYNC,
                                          .fence_present = object.fence[0] != '\0'};
         memcpy(reading.fence, object.fence, sizeof reading.fence);
         if (is_there) {

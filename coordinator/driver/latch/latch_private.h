@@ -75,10 +75,10 @@ void latch_object_write(const struct latch_object *object, const char *home, con
  * object. It consists of the keyword (EVICT-<home> or KEEP-<home>) and the object's ETag. The ETag
  * is included because the next change needs it: its PUT succeeds only if the object still has that
  * ETag. */
-void latch_state_write(bool evicts, const char *home, const char *etag, struct driver_blob *ret);
+void latch_state_write(bool evicts, const char *home, const char *etag, struct blob *ret);
 /* Extracts the object's ETag from `state`, a text that latch_state_write has built. The result is
  * "" if `state` has no ETag. That is so if it comes from latch_desired, which describes an object
  * that has yet to be written. */
-void latch_state_etag(const struct driver_blob *state, char *etag, size_t size);
+void latch_state_etag(const struct blob *state, char *etag, size_t size);
 
 #endif

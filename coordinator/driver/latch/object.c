@@ -60,27 +60,27 @@ void latch_object_write(const struct latch_object *object, const char *home, con
                    object->fence, service);
 }
 
-void latch_state_write(bool evicts, const char *home, const char *etag, struct driver_blob *ret) {
+void latch_state_write(bool evicts, const char *home, const char *etag, struct blob *ret) {
     memset(ret, 0, sizeof *ret);
     int length = snprintf((char *)ret->bytes, sizeof ret->bytes, "%s%s\n%s", evicts ? EVICT : KEEP,
                           home, etag);
     ret->size_bytes = (uint32_t)length;
 }
 
-bool latch_state_evicts(const struct driver_blob *state) {
+bool latch_state_evicts(const struct blob *state) {
     return state->size_bytes >= strlen(EVICT) && memcmp(state->bytes, EVICT, strlen(EVICT)) == 0;
 }
 
-void latch_state_etag(const struct driver_blob *state, char *etag, size_t size) {
-    assert(state->size_bytes <= DRIVER_STATE_MAX);
+void latch_state_etag(const struct blob *state, char *etag, size_t size) {
+    assert(state->size_bytes <= BLOB_SIZE);
     const char *text = (const char *)state->bytes;
     const char *end = memchr(text, '\n', state->size_bytes);
     size_t from = end == NULL ? state->size_bytes : (size_t)(end - text) + 1;
     (void)snprintf(etag, size, "%.*s", (int)(state->size_bytes - from), text + from);
 }
 
-void latch_desired(const struct latch_target *target, const struct driver_blob *as_read,
-                   struct driver_blob *ret, char *diff, size_t diff_size) {
+void latch_desired(const struct latch_target *target, const struct blob *as_read, struct blob *ret,
+                   char *diff, size_t diff_size) {
     bool evicts = latch_state_evicts(as_read);
     latch_state_write(target->evicts, target->home, "", ret);
     (void)snprintf(diff, diff_size, "%s", "");

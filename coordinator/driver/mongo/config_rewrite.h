@@ -44,15 +44,15 @@ struct rewrite {
 
 /* Copies `config` into *ret, and makes the changes that the argument `how` describes. Returns
  * ERROR_CORRUPT if the config is malformed, and ERROR_LIMIT if the copy doesn't fit. */
-enum error_code config_rewrite(const bson_t *config, const struct rewrite *how,
-                               struct driver_blob *ret, struct error *error);
+enum error_code config_rewrite(const bson_t *config, const struct rewrite *how, struct blob *ret,
+                               struct error *error);
 /* Sets and returns ERROR_CORRUPT, with the message that the config can't be read. */
 enum error_code config_unreadable_error(struct error *error);
 
 /* These functions read a part of a config without copying it, so a result is valid only as long as
  * the data that it was taken from. They return false or NULL if the value is missing or has another
  * type. */
-bool config_view_state(const struct driver_blob *state, bson_t *ret);
+bool config_view_state(const struct blob *state, bson_t *ret);
 bool config_view_members(const bson_t *config, bson_t *ret);
 const char *config_text(const bson_t *document, const char *key);
 const char *config_tag(const bson_t *member, const char *name);

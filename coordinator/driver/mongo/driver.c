@@ -261,7 +261,7 @@ static enum error_code read_config(const struct mongo_op *op, struct driver_read
         return error->code;
     }
     const struct scan_member *primary = scan_primary(&op->scan, &ret->database.primary_region);
-    ret->sync = committed ? DRIVER_SYNC_INSYNC : DRIVER_SYNC_PENDING;
+    ret->sync = committed ? TARGET_INSYNC : TARGET_PENDING;
     (void)snprintf(ret->summary, sizeof ret->summary, "%.60s config %" PRIu64 ", primary %.120s",
                    op->scan.set.name, op->scan.set.config.version,
                    primary == NULL ? "none" : primary->host);
@@ -282,7 +282,7 @@ static enum error_code read_config(const struct mongo_op *op, struct driver_read
     }
     enum error_code code = mongo_config_split(config, ret, error);
     if (code == ERROR_OK && lacks_second_config(op, ret)) {
-        ret->sync = DRIVER_SYNC_NOT_ASKED;
+        ret->sync = TARGET_NOT_ASKED;
     }
     return code;
 }
@@ -298,7 +298,7 @@ static void after_scan_to_read(struct mongo_op *op) {
     op->on_read(op->context, NULL, &reading);
 }
 
-static bool same_blob(const struct driver_blob *a, const struct driver_blob *b) {
+static bool same_blob(const struct blob *a, const struct blob *b) {
     return a->size_bytes == b->size_bytes && memcmp(a->bytes, b->bytes, a->size_bytes) == 0;
 }
 
@@ -316,7 +316,7 @@ static bool is_as_expected(const struct mongo_op *op, const struct driver_readin
  * never forced one. MongoDB may have raised that version by up to MONGO_FORCE_JUMP. So the result
  * is also above forced_version + MONGO_FORCE_JUMP. If a member that has the forced config returns
  * later, the new config then has the higher version and replaces the forced one. */
-static uint64_t next_version(const struct driver_blob *state, uint64_t forced_version) {
+static uint64_t next_version(const struct blob *state, uint64_t forced_version) {
     uint64_t next = mongo_config_version(state) + 1;
     uint64_t least = forced_version == 0 ? 0 : forced_version + MONGO_FORCE_JUMP + 1;
     return next > least ? next : least;
@@ -333,7 +333,7 @@ static uint64_t next_version(const struct driver_blob *state, uint64_t forced_ve
  *
  * Equal versions wouldn't be enough. Before MongoDB 4.4 only the version decides which config is
  * newer, so neither config would replace the other. */
-static uint64_t version_to_send(const struct mongo_op *op, const struct driver_blob *state) {
+static uint64_t version_to_send(const struct mongo_op *op, const struct blob *state) {
     uint64_t forced_version = op->target.forced_version;
     uint64_t next = next_version(state, forced_version);
     bool is_old_side =
@@ -343,7 +343,7 @@ static uint64_t version_to_send(const struct mongo_op *op, const struct driver_b
 
 /* Sends replSetReconfig to `host`. Normally `host` is the primary. For a forced config, it is the
  * one surviving member that was chosen for this step (target.pinned). */
-static void send_config(struct mongo_op *op, const struct driver_blob *state, const char *host) {
+static void send_config(struct mongo_op *op, const struct blob *state, const char *host) {
     const char *fence = op->writes_fence ? op->fence_after : NULL;
     bool forces = op->target.change == DRIVER_SET_FORCE;
     struct error error;
@@ -365,9 +365,8 @@ static void send_config(struct mongo_op *op, const struct driver_blob *state, co
     bson_destroy(&config);
 }
 
-static void send_second_config(struct mongo_op *op, const struct driver_blob *state,
-                               const char *host) {
-    struct driver_blob wanted;
+static void send_second_config(struct mongo_op *op, const struct blob *state, const char *host) {
+    struct blob wanted;
     struct error error;
     char diff[REASON_SIZE];
     if (mongo_driver_desired(&op->target, state, &wanted, diff, sizeof diff, &error) != ERROR_OK) {
@@ -541,12 +540,11 @@ struct driver *mongo_driver_create(const struct mongo_driver_options *options) {
  * members in target->voteless stay but lose their votes. */
 static enum error_code compute_forced_state(const struct database_target *target,
                                             const struct mongo_region *region,
-                                            const struct driver_blob *as_read,
-                                            struct driver_blob *ret, char *diff, size_t diff_size,
-                                            struct error *error) {
+                                            const struct blob *as_read, struct blob *ret,
+                                            char *diff, size_t diff_size, struct error *error) {
     struct mongo_hosts dead = {.count = target->host_count};
     struct mongo_hosts voteless = {.count = target->voteless_count};
-    struct driver_blob changed;
+    struct blob changed;
     memcpy(dead.hosts, target->hosts, sizeof dead.hosts);
     memcpy(voteless.hosts, target->voteless, sizeof voteless.hosts);
     enum error_code code = mongo_config_take_votes(as_read, &voteless, &changed, error);
@@ -556,8 +554,8 @@ static enum error_code compute_forced_state(const struct database_target *target
 }
 
 enum error_code mongo_driver_desired(const struct database_target *target,
-                                     const struct driver_blob *as_read, struct driver_blob *ret,
-                                     char *diff, size_t diff_size, struct error *error) {
+                                     const struct blob *as_read, struct blob *ret, char *diff,
+                                     size_t diff_size, struct error *error) {
     const char *tag = target->set.region_tag;
     const char *names[REGION_MAX];
     for (uint32_t r = 0; r < REGION_MAX; r++) {
@@ -577,12 +575,12 @@ enum error_code mongo_driver_desired(const struct database_target *target,
 }
 
 uint64_t mongo_driver_forced_version(const struct database_target *target,
-                                     const struct driver_blob *as_read) {
+                                     const struct blob *as_read) {
     return next_version(as_read, target->forced_version);
 }
 
 enum error_code mongo_driver_left_out(const struct database_target *target,
-                                      const struct driver_blob *as_read,
+                                      const struct blob *as_read,
                                       struct left_out list[MONGO_MEMBER_MAX], uint32_t *ret_count,
                                       struct error *error) {
     struct mongo_hosts dead = {.count = target->host_count};

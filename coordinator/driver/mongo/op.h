@@ -58,7 +58,7 @@ struct mongo_op {
     /* For OP_SEND. OP_ACT uses `deadline_ms` too. */
     bool expects_fence, writes_fence, has_states;
     char fence_before[DRIVER_FENCE_MAX], fence_after[DRIVER_FENCE_MAX];
-    struct driver_blob before, after;
+    struct blob before, after;
     uint64_t deadline_ms;
     uint64_t version; /* the version of the config that was sent */
     /* The fields `aim` and `eid` are only for the operations that promote a member or check a

@@ -16,7 +16,7 @@ enum error_code config_unreadable_error(struct error *error) {
     return error_set(error, ERROR_CORRUPT, "the replica set's config can't be read");
 }
 
-bool config_view_state(const struct driver_blob *state, bson_t *ret) {
+bool config_view_state(const struct blob *state, bson_t *ret) {
     return bson_init_static(ret, state->bytes, state->size_bytes) &&
            bson_validate(ret, BSON_VALIDATE_NONE, NULL);
 }
@@ -215,8 +215,8 @@ static bool config_write(const bson_t *config, const struct rewrite *how, bson_t
     return ok;
 }
 
-enum error_code config_rewrite(const bson_t *config, const struct rewrite *how,
-                               struct driver_blob *ret, struct error *error) {
+enum error_code config_rewrite(const bson_t *config, const struct rewrite *how, struct blob *ret,
+                               struct error *error) {
     bson_t written = BSON_INITIALIZER;
     enum error_code code = ERROR_OK;
     if (!config_write(config, how, &written)) {
@@ -286,7 +286,7 @@ enum error_code mongo_config_split(const bson_t *config, struct driver_reading *
     return code;
 }
 
-uint64_t mongo_config_version(const struct driver_blob *state) {
+uint64_t mongo_config_version(const struct blob *state) {
     bson_t config;
     bson_iter_t iter;
     if (!config_view_state(state, &config) || !bson_iter_init_find(&iter, &config, "version")) {
@@ -296,8 +296,8 @@ uint64_t mongo_config_version(const struct driver_blob *state) {
     return version > 0 ? (uint64_t)version : 0;
 }
 
-enum error_code mongo_config_join(const struct driver_blob *state, const char *fence,
-                                  uint64_t version, bson_t *ret, struct error *error) {
+enum error_code mongo_config_join(const struct blob *state, const char *fence, uint64_t version,
+                                  bson_t *ret, struct error *error) {
     bson_t config;
     bson_init(ret);
     struct rewrite how = {.fence = fence, .version = version};

@@ -31,37 +31,35 @@ enum error_code mongo_config_split(const bson_t *config, struct driver_reading *
 
 /* Builds the config to send to MongoDB from `state` (a config without its fence and term), a
  * version, and a fence (NULL for no fence). *ret is initialised even on failure. */
-enum error_code mongo_config_join(const struct driver_blob *state, const char *fence,
-                                  uint64_t version, bson_t *ret, struct error *error);
+enum error_code mongo_config_join(const struct blob *state, const char *fence, uint64_t version,
+                                  bson_t *ret, struct error *error);
 
 /* Returns the config's version number from `state`, or 0 if it has none. */
-uint64_t mongo_config_version(const struct driver_blob *state);
+uint64_t mongo_config_version(const struct blob *state);
 
 /* Copies the config in `state`, and gives the members of `region` the highest priorities. Electable
  * members elsewhere get priorities from 1 up, and those in the region from 10 up. Within each of
  * these two groups, the members keep their order of priority, so a second call changes nothing.
  * `diff` describes the changes for people, as in "w1:27017 1 -> 10". */
-enum error_code mongo_config_prefer(const struct driver_blob *state, const char *region_tag,
-                                    const struct mongo_region *region, struct driver_blob *ret,
-                                    char *diff, size_t diff_size, struct error *error);
+enum error_code mongo_config_prefer(const struct blob *state, const char *region_tag,
+                                    const struct mongo_region *region, struct blob *ret, char *diff,
+                                    size_t diff_size, struct error *error);
 
 /* Copies the config in `state` without the `dead` members, and gives the members of `region` the
  * highest priorities, as mongo_config_prefer does. */
-enum error_code mongo_config_force(const struct driver_blob *state, const struct mongo_hosts *dead,
+enum error_code mongo_config_force(const struct blob *state, const struct mongo_hosts *dead,
                                    const char *region_tag, const struct mongo_region *region,
-                                   struct driver_blob *ret, char *diff, size_t diff_size,
+                                   struct blob *ret, char *diff, size_t diff_size,
                                    struct error *error);
 
 /* Copies the config in `state`, and sets the vote and priority of the members in `hosts` to 0.
  * Arbiters stay as they are. A member that had a vote gets the tag MONGO_WAS_TAG with both old
  * values, so that a readmission can restore them. */
-enum error_code mongo_config_take_votes(const struct driver_blob *state,
-                                        const struct mongo_hosts *hosts, struct driver_blob *ret,
-                                        struct error *error);
+enum error_code mongo_config_take_votes(const struct blob *state, const struct mongo_hosts *hosts,
+                                        struct blob *ret, struct error *error);
 
 /* Copies the config entries of the `dead` members into `list`, for a later readmission. */
-enum error_code mongo_config_left_out(const struct driver_blob *state,
-                                      const struct mongo_hosts *dead,
+enum error_code mongo_config_left_out(const struct blob *state, const struct mongo_hosts *dead,
                                       struct left_out list[MONGO_MEMBER_MAX], uint32_t *ret_count,
                                       struct error *error);
 
@@ -79,14 +77,14 @@ enum error_code mongo_config_left_out(const struct driver_blob *state,
  *
  * Returns ERROR_NOT_FOUND if neither a document nor a tag has the old values, and ERROR_CONFLICT if
  * there is a document but the member has already been added in another way. */
-enum error_code mongo_config_readmit(const struct driver_blob *state, const char *host,
+enum error_code mongo_config_readmit(const struct blob *state, const char *host,
                                      const struct left_out *left_out, const char *region_tag,
-                                     const struct mongo_region *region, struct driver_blob *ret,
+                                     const struct mongo_region *region, struct blob *ret,
                                      char *diff, size_t diff_size, struct error *error);
 
 /* Whether the readmission of the member `host` has restored its vote, but not yet its priority.
  * Such a member has a vote, and still carries the tag MONGO_WAS_TAG with its former votes and
  * priority. */
-bool mongo_config_owes_priority(const struct driver_blob *state, const char *host);
+bool mongo_config_owes_priority(const struct blob *state, const char *host);
 
 #endif

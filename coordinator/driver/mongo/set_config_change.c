@@ -29,7 +29,7 @@ struct draft {
 
 /* Parses the config in `state` into *ret, with no changes planned yet. Returns false if the config
  * is malformed or has too many members. */
-static bool open_draft(const struct driver_blob *state, struct draft *ret) {
+static bool open_draft(const struct blob *state, struct draft *ret) {
     bson_t members;
     bson_iter_t iter;
     *ret = (struct draft){.how = {.keeps_fence = true, .members = ret->changes}};
@@ -78,9 +78,9 @@ static const char *diff_separator(const char *diff) {
     return diff[0] == '\0' ? "" : ", ";
 }
 
-enum error_code mongo_config_prefer(const struct driver_blob *state, const char *region_tag,
-                                    const struct mongo_region *region, struct driver_blob *ret,
-                                    char *diff, size_t diff_size, struct error *error) {
+enum error_code mongo_config_prefer(const struct blob *state, const char *region_tag,
+                                    const struct mongo_region *region, struct blob *ret, char *diff,
+                                    size_t diff_size, struct error *error) {
     struct draft draft;
     bool any = false;
     diff[0] = '\0';
@@ -129,9 +129,9 @@ static bool is_one_of(const bson_t *member, const struct mongo_hosts *hosts) {
  * already described the planned changes in `diff`. This function appends the changes of priority to
  * that text. */
 static enum error_code apply_and_prefer(const struct draft *draft, const char *region_tag,
-                                        const struct mongo_region *region, struct driver_blob *ret,
+                                        const struct mongo_region *region, struct blob *ret,
                                         char *diff, size_t diff_size, struct error *error) {
-    struct driver_blob changed;
+    struct blob changed;
     char more[512];
     enum error_code code = config_rewrite(&draft->config, &draft->how, &changed, error);
     if (code == ERROR_OK) {
@@ -143,9 +143,9 @@ static enum error_code apply_and_prefer(const struct draft *draft, const char *r
     return code;
 }
 
-enum error_code mongo_config_force(const struct driver_blob *state, const struct mongo_hosts *dead,
+enum error_code mongo_config_force(const struct blob *state, const struct mongo_hosts *dead,
                                    const char *region_tag, const struct mongo_region *region,
-                                   struct driver_blob *ret, char *diff, size_t diff_size,
+                                   struct blob *ret, char *diff, size_t diff_size,
                                    struct error *error) {
     struct draft draft;
     diff[0] = '\0';
@@ -179,9 +179,8 @@ static void take_vote(const bson_t *member, char was[WAS_SIZE], struct member_re
     ret->was = was;
 }
 
-enum error_code mongo_config_take_votes(const struct driver_blob *state,
-                                        const struct mongo_hosts *hosts, struct driver_blob *ret,
-                                        struct error *error) {
+enum error_code mongo_config_take_votes(const struct blob *state, const struct mongo_hosts *hosts,
+                                        struct blob *ret, struct error *error) {
     struct draft draft;
     char was[CONFIG_MEMBER_MAX][WAS_SIZE];
     if (!open_draft(state, &draft)) {
@@ -195,8 +194,7 @@ enum error_code mongo_config_take_votes(const struct driver_blob *state,
     return config_rewrite(&draft.config, &draft.how, ret, error);
 }
 
-enum error_code mongo_config_left_out(const struct driver_blob *state,
-                                      const struct mongo_hosts *dead,
+enum error_code mongo_config_left_out(const struct blob *state, const struct mongo_hosts *dead,
                                       struct left_out list[MONGO_MEMBER_MAX], uint32_t *ret_count,
                                       struct error *error) {
     struct draft draft;
@@ -258,7 +256,7 @@ static uint32_t find_host(const struct draft *draft, const char *host) {
     return NONE_INDEX;
 }
 
-bool mongo_config_owes_priority(const struct driver_blob *state, const char *host) {
+bool mongo_config_owes_priority(const struct blob *state, const char *host) {
     struct draft draft;
     uint32_t at = open_draft(state, &draft) ? find_host(&draft, host) : NONE_INDEX;
     return at != NONE_INDEX && config_votes(&draft.members[at]) != 0 &&
@@ -314,9 +312,9 @@ static bool plan_added_member(struct draft *draft, const struct left_out *left_o
     return true;
 }
 
-enum error_code mongo_config_readmit(const struct driver_blob *state, const char *host,
+enum error_code mongo_config_readmit(const struct blob *state, const char *host,
                                      const struct left_out *left_out, const char *region_tag,
-                                     const struct mongo_region *region, struct driver_blob *ret,
+                                     const struct mongo_region *region, struct blob *ret,
                                      char *diff, size_t diff_size, struct error *error) {
     struct draft draft;
     bson_t member;

@@ -367,7 +367,7 @@ static enum error_code take_answers(struct rfc2136_reader *reader,
     reader->earlier = reader->reading;
     /* A primary server serves a change as soon as it has accepted it, so no change is ever still
      * propagating. */
-    reader->reading = (struct driver_reading){.sync = DRIVER_SYNC_INSYNC};
+    reader->reading = (struct driver_reading){.sync = TARGET_INSYNC};
     reader->confirmation = rfc2136_update_create(reader->zone);
     enum error_code code = take_fence(reader, batch, error);
     if (code == ERROR_OK) {

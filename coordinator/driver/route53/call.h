@@ -91,7 +91,7 @@ struct route53_call {
     driver_read_cb on_read;
     /* For a read: the ID of the change whose status must still be fetched with GetChange, or "". */
     char change_id[DRIVER_CHANGE_ID_MAX];
-    enum driver_sync sync;
+    enum target_sync sync;
     /* True if the read's caller passed a change_id, and so wants to know whether that change has
      * reached Route 53's name servers. */
     bool asks_for_sync;

@@ -254,7 +254,7 @@ static void route53_read(struct driver *driver, const struct driver_target *targ
     struct route53_call *call = add_call(route53, CALL_READ, &target->zone, context);
     call->on_read = on_read;
     call->deadline_ms = route53_now_ms(route53) + route53->options.read_timeout_ms;
-    call->sync = DRIVER_SYNC_NOT_ASKED;
+    call->sync = TARGET_NOT_ASKED;
     call->asks_for_sync = change_id[0] != '\0';
     if (text_starts_with(change_id, "/change/")) {
         change_id += strlen("/change/");

@@ -52,7 +52,7 @@ static void add_change(json_t *changes, const char *action, json_t *record) {
     (void)json_array_append_new(changes, change);
 }
 
-enum error_code route53_write_pairs(const struct driver_blob *as_read, const char *health_check_id,
+enum error_code route53_write_pairs(const struct blob *as_read, const char *health_check_id,
                                     struct buffer *ret_json, struct error *error) {
     struct zone_records *records = NULL;
     enum error_code code = zone_records_from_blob(as_read, &records, error);

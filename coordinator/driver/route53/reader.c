@@ -642,7 +642,7 @@ enum error_code route53_reader_take(struct route53_reader *reader,
 }
 
 void route53_reader_result(const struct route53_reader *reader, struct driver_reading *reading) {
-    enum driver_sync sync = reading->sync;
+    enum target_sync sync = reading->sync;
     *reading = reader->now;
     reading->sync = sync;
 }

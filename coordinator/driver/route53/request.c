@@ -123,13 +123,13 @@ static void on_get_change_reply(void *context, const struct aws_reply *reply) {
     struct route53_change_info info = {.insync = false};
     struct error error;
     if (http->status == 404 && text_equal(reply->refusal.code, "NoSuchChange")) {
-        call->sync = DRIVER_SYNC_NO_SUCH_CHANGE;
+        call->sync = TARGET_NO_SUCH_CHANGE;
     } else if (reply->outcome != AWS_SUCCEEDED) {
         retry_or_give_up_read(call, reply);
         return;
     } else if (route53_read_change_info(http->body, http->body_size_bytes, &info, &error) ==
                ERROR_OK) {
-        call->sync = info.insync ? DRIVER_SYNC_INSYNC : DRIVER_SYNC_PENDING;
+        call->sync = info.insync ? TARGET_INSYNC : TARGET_PENDING;
     } else {
         end_read_with_error(call, driver_error_as_retryable(&error));
         return;

@@ -158,8 +158,8 @@ uint32_t zone_points_to(const struct zone_view *view, uint32_t *ret_records) {
 }
 
 static enum error_code records_desired(const struct zone_view *view, uint32_t region,
-                                       uint32_t with_ttl, bool arms, struct driver_blob *ret,
-                                       char *diff, size_t diff_size, struct error *error) {
+                                       uint32_t with_ttl, bool arms, struct blob *ret, char *diff,
+                                       size_t diff_size, struct error *error) {
     struct zone_value values[DRIVER_RECORD_MAX];
     char whole_diff[ZONE_DIFF_MAX];
     uint32_t count = values_of_zone(view, region, with_ttl, values);
@@ -180,13 +180,13 @@ static enum error_code records_desired(const struct zone_view *view, uint32_t re
     return code;
 }
 
-enum error_code zone_desired(const struct zone_view *view, uint32_t region, struct driver_blob *ret,
+enum error_code zone_desired(const struct zone_view *view, uint32_t region, struct blob *ret,
                              char *diff, size_t diff_size, struct error *error) {
     return records_desired(view, region, ~view->reading->zone.ttl_is_shared, false, ret, diff,
                            diff_size, error);
 }
 
-enum error_code zone_armed(const struct zone_view *view, struct driver_blob *ret, char *diff,
+enum error_code zone_armed(const struct zone_view *view, struct blob *ret, char *diff,
                            size_t diff_size, struct error *error) {
     return records_desired(view, spec_of(view)->home, ~view->reading->zone.ttl_is_shared, true, ret,
                            diff, diff_size, error);
@@ -194,7 +194,7 @@ enum error_code zone_armed(const struct zone_view *view, struct driver_blob *ret
 
 enum error_code zone_compare(const struct zone_view *view, uint32_t region, char *diff,
                              size_t diff_size, struct error *error) {
-    struct driver_blob desired;
+    struct blob desired;
     if (region == spec_of(view)->home && zone_is_armed(view)) {
         (void)snprintf(diff, diff_size, "%s", "");
         return ERROR_OK;
@@ -203,7 +203,7 @@ enum error_code zone_compare(const struct zone_view *view, uint32_t region, char
 }
 
 bool zone_can_move(const struct zone_view *view, struct error *error) {
-    struct driver_blob desired;
+    struct blob desired;
     for (uint32_t r = 0; r < view->state->spec.region_count; r++) {
         if (spec_may_serve(&view->state->spec, view->service, r) &&
             zone_desired(view, r, &desired, NULL, 0, error) != ERROR_OK) {
@@ -326,8 +326,7 @@ static bool find_in_spec(const struct spec_service *service, const struct zone_r
     return false;
 }
 
-uint32_t zone_find_checked_sets(const struct spec_service *service,
-                                const struct driver_blob *as_read,
+uint32_t zone_find_checked_sets(const struct spec_service *service, const struct blob *as_read,
                                 struct zone_checked_set ret[DRIVER_RECORD_MAX]) {
     struct zone_records *sets = NULL;
     uint32_t count = 0;

@@ -349,7 +349,7 @@ static void finish_plan(struct plan *plan) {
 
 /* Fills plan->before with the records as read, and plan->after with the wanted records. The
  * caller must call finish_plan, also after a failure. */
-static enum error_code make_plan(struct plan *plan, const struct driver_blob *as_read,
+static enum error_code make_plan(struct plan *plan, const struct blob *as_read,
                                  uint32_t value_count) {
     const struct zone_target *target = plan->target;
     if (target->record_count == 0 || target->record_count > DRIVER_RECORD_MAX ||
@@ -371,10 +371,9 @@ static enum error_code make_plan(struct plan *plan, const struct driver_blob *as
     return code;
 }
 
-enum error_code zone_desired_state(const struct zone_target *target,
-                                   const struct driver_blob *as_read,
+enum error_code zone_desired_state(const struct zone_target *target, const struct blob *as_read,
                                    const struct zone_value *values, uint32_t value_count,
-                                   struct driver_blob *ret_state, char diff[ZONE_DIFF_MAX],
+                                   struct blob *ret_state, char diff[ZONE_DIFF_MAX],
                                    struct error *error) {
     struct plan plan = {.target = target, .values = values, .error = error};
     enum error_code code = make_plan(&plan, as_read, value_count);
@@ -397,7 +396,7 @@ enum error_code zone_desired_state(const struct zone_target *target,
 
 _Static_assert(DRIVER_RECORD_MAX <= 32, "a bit for each record");
 
-enum error_code zone_differing(const struct zone_target *target, const struct driver_blob *as_read,
+enum error_code zone_differing(const struct zone_target *target, const struct blob *as_read,
                                const struct zone_value *values, uint32_t value_count,
                                uint32_t *ret_records, struct error *error) {
     struct plan plan = {.target = target, .values = values, .error = error};
@@ -420,7 +419,7 @@ enum error_code zone_differing(const struct zone_target *target, const struct dr
     return code;
 }
 
-enum error_code zone_other_ttl(const struct zone_target *target, const struct driver_blob *as_read,
+enum error_code zone_other_ttl(const struct zone_target *target, const struct blob *as_read,
                                const struct zone_value *values, uint32_t value_count,
                                uint32_t *ret_record, uint32_t *ret_ttl_s, struct error *error) {
     struct plan plan = {.target = target, .values = values, .error = error};
@@ -457,7 +456,7 @@ static bool follows_health_check(const struct zone_record *record, const char *h
 /* Returns true if `as_read` has at least one record set, and all its sets belong to failover pairs.
  * Unless health_check_id is NULL, that health check alone must also decide which set of each pair
  * is served. */
-static bool all_are_pairs(const struct driver_blob *as_read, const char *health_check_id) {
+static bool all_are_pairs(const struct blob *as_read, const char *health_check_id) {
     struct zone_records *records = NULL;
     if (zone_records_from_blob(as_read, &records, NULL) != ERROR_OK) {
         return false;
@@ -472,15 +471,15 @@ static bool all_are_pairs(const struct driver_blob *as_read, const char *health_
     return all;
 }
 
-bool zone_are_pairs(const struct driver_blob *as_read) {
+bool zone_are_pairs(const struct blob *as_read) {
     return all_are_pairs(as_read, NULL);
 }
 
-bool zone_pairs_follow(const struct driver_blob *as_read, const char *health_check_id) {
+bool zone_pairs_follow(const struct blob *as_read, const char *health_check_id) {
     return all_are_pairs(as_read, health_check_id);
 }
 
-void zone_find_check(const struct driver_blob *as_read, char ret_id[ZONE_CHECK_ID_SIZE]) {
+void zone_find_check(const struct blob *as_read, char ret_id[ZONE_CHECK_ID_SIZE]) {
     struct zone_records *records = NULL;
     char id[ZONE_CHECK_ID_SIZE] = "";
     if (zone_records_from_blob(as_read, &records, NULL) == ERROR_OK) {

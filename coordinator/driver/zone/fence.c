@@ -100,7 +100,7 @@ static void collect_fence_values(const struct zone_record *record, struct readin
 enum error_code zone_fence_read(struct zone_records *sets, char ret_fence[DRIVER_FENCE_MAX],
                                 char ret_form[DRIVER_FENCE_FORM_MAX], struct error *error) {
     struct reading reading = {.fence_count = 0};
-    struct driver_blob form;
+    struct blob form;
     assert(sets->count > 0);
     enum error_code code = zone_records_to_blob(sets, &form, error);
     if (code == ERROR_OK && form.size_bytes >= DRIVER_FENCE_FORM_MAX) {
@@ -124,7 +124,7 @@ enum error_code zone_fence_read(struct zone_records *sets, char ret_fence[DRIVER
 
 enum error_code zone_fence_sets(const char *form, struct zone_records **ret_sets,
                                 struct error *error) {
-    struct driver_blob blob = {.size_bytes = (uint32_t)strnlen(form, DRIVER_FENCE_FORM_MAX)};
+    struct blob blob = {.size_bytes = (uint32_t)strnlen(form, DRIVER_FENCE_FORM_MAX)};
     memcpy(blob.bytes, form, blob.size_bytes);
     return zone_records_from_blob(&blob, ret_sets, error);
 }

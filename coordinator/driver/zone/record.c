@@ -140,7 +140,7 @@ static enum error_code add_value(struct zone_record *record, const char *value, 
             return error_set(error, ERROR_NO_MEMORY, "out of memory");
         }
         return error_set(error, ERROR_LIMIT, "%s %s: more than %d bytes of values", record->name,
-                         record->type, DRIVER_STATE_MAX);
+                         record->type, BLOB_SIZE);
     }
     record->value_count++;
     return ERROR_OK;
@@ -149,7 +149,7 @@ static enum error_code add_value(struct zone_record *record, const char *value, 
 enum error_code zone_record_set_values(struct zone_record *record, const char *text,
                                        struct error *error) {
     zone_record_finish(record);
-    buffer_init(&record->values, DRIVER_STATE_MAX);
+    buffer_init(&record->values, BLOB_SIZE);
     while (*text != '\0') {
         size_t length = strcspn(text, "\n");
         if (length > 0) {
@@ -231,7 +231,7 @@ enum error_code zone_record_read(const struct xml_document *document, const stru
     if (!xml_is(document, node, "ResourceRecordSet")) {
         return error_set(error, ERROR_PROTOCOL, "not a ResourceRecordSet");
     }
-    struct zone_record record = {.values.limit_bytes = DRIVER_STATE_MAX};
+    struct zone_record record = {.values.limit_bytes = BLOB_SIZE};
     enum error_code code = read_fields(document, node, NULL, &record, error);
     if (code == ERROR_OK && (record.name[0] == '\0' || record.type[0] == '\0')) {
         code = error_set(error, ERROR_PROTOCOL, "a record set without name or type");

@@ -1,7 +1,7 @@
 /* Resource record sets as Route 53 lists them, for the code in zone/ and route53/. All fields stay
  * text and are never converted to numbers and back, because a DELETE must match the stored set
  * exactly. A list of record sets has one canonical encoding, which is stored in a struct
- * driver_blob. That encoding is XML in which elements are in the API's order, sets are sorted by
+ * blob. That encoding is XML in which elements are in the API's order, sets are sorted by
  * name, type and identifier, and values are sorted, since Route 53 ignores their order. All
  * functions are pure. Source: Route 53 API reference, ResourceRecordSet; developer guide, "DNS
  * domain name format". */
@@ -103,10 +103,10 @@ struct zone_records *zone_records_create(void);
 void zone_records_destroy(struct zone_records *records); /* accepts NULL */
 /* Sorts the record sets, and writes their canonical XML into ret_blob. Fails with ERROR_LIMIT if
  * the XML doesn't fit into a blob. */
-enum error_code zone_records_to_blob(struct zone_records *records, struct driver_blob *ret_blob,
+enum error_code zone_records_to_blob(struct zone_records *records, struct blob *ret_blob,
                                      struct error *error);
-enum error_code zone_records_from_blob(const struct driver_blob *blob,
-                                       struct zone_records **ret_records, struct error *error);
+enum error_code zone_records_from_blob(const struct blob *blob, struct zone_records **ret_records,
+                                       struct error *error);
 
 /* Returns what a person should change if a zone lacks the record `wanted`, but has a set with its
  * name and with this type and routing policy. */

@@ -31,11 +31,11 @@ static int compare_records(const void *a, const void *b) {
     return order != 0 ? order : strcmp(left->set_identifier, right->set_identifier);
 }
 
-enum error_code zone_records_to_blob(struct zone_records *records, struct driver_blob *ret_blob,
+enum error_code zone_records_to_blob(struct zone_records *records, struct blob *ret_blob,
                                      struct error *error) {
     assert(records->count <= DRIVER_RECORD_MAX);
     qsort(records->items, records->count, sizeof records->items[0], compare_records);
-    struct buffer bytes = {.limit_bytes = DRIVER_STATE_MAX};
+    struct buffer bytes = {.limit_bytes = BLOB_SIZE};
     buffer_append_format(&bytes, "<%s>", STATE_ROOT);
     for (uint32_t i = 0; i < records->count; i++) {
         zone_record_write(&records->items[i], &bytes);
@@ -45,9 +45,9 @@ enum error_code zone_records_to_blob(struct zone_records *records, struct driver
     if (bytes.out_of_memory) {
         code = error_set(error, ERROR_NO_MEMORY, "out of memory");
     } else if (bytes.failed) {
-        code = error_set(error, ERROR_LIMIT,
-                         "the records take more than %d bytes; use fewer records a zone",
-                         DRIVER_STATE_MAX);
+        code =
+            error_set(error, ERROR_LIMIT,
+                      "the records take more than %d bytes; use fewer records a zone", BLOB_SIZE);
     } else {
         ret_blob->size_bytes = (uint32_t)bytes.size_bytes;
         memset(ret_blob->bytes, 0, sizeof ret_blob->bytes);
@@ -74,9 +74,9 @@ static enum error_code read_items(const struct xml_document *document, struct zo
     return ERROR_OK;
 }
 
-enum error_code zone_records_from_blob(const struct driver_blob *blob,
-                                       struct zone_records **ret_records, struct error *error) {
-    if (blob->size_bytes > DRIVER_STATE_MAX) {
+enum error_code zone_records_from_blob(const struct blob *blob, struct zone_records **ret_records,
+                                       struct error *error) {
+    if (blob->size_bytes > BLOB_SIZE) {
         return error_set(error, ERROR_CORRUPT, "a state of %u bytes", blob->size_bytes);
     }
     struct xml_document document = {0};

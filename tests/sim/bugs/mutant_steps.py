@@ -97,16 +97,9 @@ STEP_MUTANTS = {
         ["records follow their fence (12)"],
         [("coordinator/executor/steps.c", "    task->sending = action;\n",
           "    const struct step *step = task_step(task, service);\n"
-          "    static struct driver_blob blobs[2];\n"
           "    if (action == ACTION_BURN && step->kind == STEP_DNS) {\n"
-          "        const struct blob *from[2] = {&state->blobs[step->state_before],\n"
-          "                                      &state->blobs[step->state_after]};\n"
-          "        for (int i = 0; i < 2; i++) {\n"
-          "            blobs[i].size_bytes = from[i]->size_bytes;\n"
-          "            memcpy(blobs[i].bytes, from[i]->bytes, from[i]->size_bytes);\n"
-          "        }\n"
-          "        change.state_before = &blobs[0];\n"
-          "        change.state_after = &blobs[1];\n"
+          "        change.state_before = &state->blobs[step->state_before];\n"
+          "        change.state_after = &state->blobs[step->state_after];\n"
           "    }\n"
           "    task->sending = action;\n")],
         options=("--wild",),

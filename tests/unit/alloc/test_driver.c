@@ -20,7 +20,7 @@
     "</ListResourceRecordSetsResponse>"
 
 static struct zone_target target;
-static struct driver_blob before, after;
+static struct blob before, after;
 static struct driver_reading reading;
 static char diff[ZONE_DIFF_MAX];
 

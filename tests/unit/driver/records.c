@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "record.h"
 
-void records_make_state(const char *sets, struct driver_blob *ret_state) {
+void records_make_state(const char *sets, struct blob *ret_state) {
     struct buffer text;
     struct xml_document document;
     struct error error;

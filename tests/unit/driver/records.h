@@ -43,7 +43,7 @@
 #define FENCE_NAME "_noctua-nocturnal.nocturnal.com"
 
 /* The canonical state of these sets (asserts that they are well-formed). */
-void records_make_state(const char *sets, struct driver_blob *ret_state);
+void records_make_state(const char *sets, struct blob *ret_state);
 void records_make_target(struct zone_target *target);
 void records_add_key(struct zone_target *target, const char *name, const char *type,
                      const char *set_identifier);

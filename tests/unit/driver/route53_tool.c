@@ -80,7 +80,7 @@ static void load_target(const json_t *json, struct zone_target *target) {
     assert(ok);
 }
 
-static bool load_blob(const json_t *command, const char *key, struct driver_blob *blob) {
+static bool load_blob(const json_t *command, const char *key, struct blob *blob) {
     const json_t *text = json_object_get(command, key);
     if (!json_is_string(text)) {
         return false;
@@ -91,7 +91,7 @@ static bool load_blob(const json_t *command, const char *key, struct driver_blob
     return true;
 }
 
-static json_t *dump_blob(const struct driver_blob *blob) {
+static json_t *dump_blob(const struct blob *blob) {
     return json_stringn((const char *)blob->bytes, blob->size_bytes);
 }
 
@@ -147,7 +147,7 @@ static void do_servers(const struct zone_target *target, json_int_t id) {
 }
 
 static void do_send(const json_t *command, const struct zone_target *target, void *context) {
-    static struct driver_blob before, after;
+    static struct blob before, after;
     bool moves = load_blob(command, "state_before", &before);
     bool has_after = load_blob(command, "state_after", &after);
     const char *fence_before = json_string_value(json_object_get(command, "fence_before"));
@@ -176,7 +176,7 @@ static enum zone_action action_of(const char *name) {
 }
 
 static void do_desired(const json_t *command, const struct zone_target *target, json_int_t id) {
-    static struct driver_blob as_read, state;
+    static struct blob as_read, state;
     static struct zone_value values[DRIVER_RECORD_MAX];
     char diff[ZONE_DIFF_MAX];
     struct error error;

@@ -10,7 +10,7 @@
 #include "config/alias_zone.h"
 
 static struct zone_target target;
-static struct driver_blob before, after, expected;
+static struct blob before, after, expected;
 static struct zone_value values[DRIVER_RECORD_MAX];
 static char diff[ZONE_DIFF_MAX];
 static struct error error;

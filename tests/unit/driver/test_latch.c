@@ -170,9 +170,8 @@ static enum driver_reply send_fence(const char *before, const char *after) {
     return send_change((struct driver_change){.fence_before = before, .fence_after = after});
 }
 
-static enum driver_reply send_word(const struct driver_blob *before, const char *fence,
-                                   bool evicts) {
-    static struct driver_blob after;
+static enum driver_reply send_word(const struct blob *before, const char *fence, bool evicts) {
+    static struct blob after;
     char diff[64];
     test.target.evicts = evicts;
     latch_desired(&test.target, before, &after, diff, sizeof diff);
@@ -186,7 +185,7 @@ static enum driver_reply send_word(const struct driver_blob *before, const char 
 
 /* Created by an adoption, then changed by a move, by what was read alone. */
 TEST(test_a_life, SERVED) {
-    static struct driver_blob old;
+    static struct blob old;
     assert_int_equal(read_object(), ERROR_OK);
     assert_false(test.reading.fence_present);
     assert_int_equal(test.reading.state.size_bytes, 0);
@@ -197,7 +196,7 @@ TEST(test_a_life, SERVED) {
     assert_non_null(strstr(test.headers, "X-Amz-Content-Sha256: "));
     assert_non_null(strstr(test.headers, "/us-west-2/s3/aws4_request"));
     assert_int_equal(read_object(), ERROR_OK);
-    assert_int_equal(test.reading.sync, DRIVER_SYNC_INSYNC);
+    assert_int_equal(test.reading.sync, TARGET_INSYNC);
     assert_string_equal(test.reading.fence, "prod/nocturnal/1.1/0");
     old = test.reading.state;
     assert_int_equal(send_word(&old, "prod/nocturnal/1.2/4", true), DRIVER_REPLY_ACCEPTED);
@@ -224,7 +223,7 @@ TEST(test_a_fence_alone, SERVED) {
 }
 
 TEST(test_replies, SERVED) {
-    static struct driver_blob before;
+    static struct blob before;
     static const struct {
         int status;
         enum driver_reply reply;
@@ -329,7 +328,7 @@ TEST(test_any_text_is_an_object) {
 }
 
 TEST(test_states) {
-    static struct driver_blob as_read, wanted;
+    static struct blob as_read, wanted;
     char diff[64], etag[64];
     struct latch_target target = {.home = "us-east-1"};
     latch_state_write(false, "us-east-1", "\"e\"", &as_read);
@@ -421,7 +420,7 @@ TEST(test_health_checks_are_listed_again_after_refused_keys, SERVED) {
 }
 
 TEST(test_the_script, SERVED) {
-    static struct driver_blob records;
+    static struct blob records;
     struct buffer script;
     records_make_state(SET_ALIAS SET_TXT, &records);
     const struct latch_zone zones[] = {{"Z1", &records}, {"Z2", NULL}};

@@ -164,8 +164,8 @@ TEST(test_what_is_no_config) {
         assert_int_equal(mongo_config_split(config, &reading, &error), ERROR_CORRUPT);
         bson_destroy(config);
     }
-    struct driver_blob rubbish = {.size_bytes = 3, .bytes = {1, 2, 3}};
-    struct driver_blob ret;
+    struct blob rubbish = {.size_bytes = 3, .bytes = {1, 2, 3}};
+    struct blob ret;
     struct error error;
     char diff[64];
     bson_t written;
@@ -196,9 +196,9 @@ TEST(test_too_large) {
     struct driver_reading reading;
     struct error error;
     bson_t *config = fenced();
-    char *text = malloc(DRIVER_STATE_MAX);
-    memset(text, 'x', DRIVER_STATE_MAX - 1);
-    text[DRIVER_STATE_MAX - 1] = '\0';
+    char *text = malloc(BLOB_SIZE);
+    memset(text, 'x', BLOB_SIZE - 1);
+    text[BLOB_SIZE - 1] = '\0';
     BSON_APPEND_UTF8(config, "more", text);
     free(text);
     assert_int_equal(mongo_config_split(config, &reading, &error), ERROR_LIMIT);
@@ -207,8 +207,8 @@ TEST(test_too_large) {
 
 TEST(test_who_comes_first) {
     struct driver_reading reading;
-    struct driver_blob preferred;
-    struct driver_blob again;
+    struct blob preferred;
+    struct blob again;
     struct error error;
     char diff[256];
     split(fenced(), &reading);
@@ -241,7 +241,7 @@ TEST(test_who_comes_first) {
 /* Order within each group stays; equal ones stay equal. */
 TEST(test_ranks) {
     struct driver_reading reading;
-    struct driver_blob preferred;
+    struct blob preferred;
     struct error error;
     char diff[256];
     bson_t *config = bson_new_from_json(
@@ -262,7 +262,7 @@ TEST(test_ranks) {
 /* What no server lets in: as if it weren't there, for this reader as for the watcher's. */
 TEST(test_fields_that_make_no_sense) {
     struct driver_reading reading;
-    struct driver_blob preferred;
+    struct blob preferred;
     struct error error;
     char diff[256];
     bson_t written;

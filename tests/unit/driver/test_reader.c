@@ -156,7 +156,7 @@ TEST(test_one_page_is_enough, set_up) {
 
 /* Whatever the size of a page, the same is read, and by two passes that agree. */
 TEST(test_every_page_size, set_up) {
-    static struct driver_blob whole;
+    static struct blob whole;
     fill_zone();
     want_all();
     assert_read("t/s/1.1/1");

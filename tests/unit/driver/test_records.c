@@ -44,7 +44,7 @@ TEST(test_names) {
 }
 
 TEST(test_same_records_same_bytes) {
-    static struct driver_blob a, b;
+    static struct blob a, b;
     records_make_state(SET_A SET_TXT SET_WEIGHTED("us-east-1", "10", "192.0.2.1"), &a);
     records_make_state(
         SET_WEIGHTED("us-east-1", "10", "192.0.2.1")
@@ -58,7 +58,7 @@ TEST(test_same_records_same_bytes) {
 }
 
 TEST(test_golden_bytes) {
-    static struct driver_blob blob;
+    static struct blob blob;
     static const char all[] = SET(NAME_TYPE(
         "g.nocturnal.com.",
         "A") "<SetIdentifier>x</SetIdentifier><Weight>1</Weight>"
@@ -80,7 +80,7 @@ TEST(test_golden_bytes) {
 }
 
 TEST(test_round_trip) {
-    static struct driver_blob before, after;
+    static struct blob before, after;
     records_make_state(SET_A SET_ALIAS SET_CNAME SET_TXT SET_FAILOVER("a", "PRIMARY", ""), &before);
     struct zone_records *records;
     struct error error;
@@ -144,7 +144,7 @@ TEST(test_value_count_at_limit_and_beyond) {
 }
 
 TEST(test_state_that_is_too_large) {
-    static struct driver_blob blob = {.size_bytes = 7};
+    static struct blob blob = {.size_bytes = 7};
     struct zone_records *records = zone_records_create();
     char value[4001];
     memset(value, 'x', sizeof value - 1);
@@ -166,7 +166,7 @@ TEST(test_corrupt_states) {
     static const char *const wrong[] = {
         "", "x", "<a/>", "<ResourceRecordSets>", "<ResourceRecordSets><x/></ResourceRecordSets>",
     };
-    static struct driver_blob blob;
+    static struct blob blob;
     struct zone_records *records = NULL;
     for (size_t i = 0; i < ARRAY_LENGTH(wrong); i++) {
         blob.size_bytes = (uint32_t)strlen(wrong[i]);
@@ -174,12 +174,12 @@ TEST(test_corrupt_states) {
         assert_int_not_equal(zone_records_from_blob(&blob, &records, NULL), ERROR_OK);
         assert_null(records);
     }
-    blob.size_bytes = DRIVER_STATE_MAX + 1;
+    blob.size_bytes = BLOB_SIZE + 1;
     assert_int_equal(zone_records_from_blob(&blob, &records, NULL), ERROR_CORRUPT);
 }
 
 TEST(test_more_records_than_the_limit) {
-    static struct driver_blob blob;
+    static struct blob blob;
     struct buffer text;
     struct zone_records *records = NULL;
     buffer_init(&text, 0);
@@ -196,7 +196,7 @@ TEST(test_more_records_than_the_limit) {
 }
 
 static void assert_fence(const char *sets, const char *wanted) {
-    static struct driver_blob blob;
+    static struct blob blob;
     struct zone_records *records = NULL;
     struct zone_records *again = NULL;
     struct error error;

@@ -178,7 +178,7 @@ TEST(test_read_and_send, set_up, tear_down) {
     begin_read(&o, "/change/C1");
     wait_for(&o);
     assert_int_equal(o.error.code, ERROR_OK);
-    assert_int_equal(o.reading.sync, DRIVER_SYNC_INSYNC);
+    assert_int_equal(o.reading.sync, TARGET_INSYNC);
     assert_string_equal(o.reading.fence, "t/s/1.1/1");
     assert_string_equal(o.reading.summary, "nocturnal.com A 192.0.2.1");
     assert_false(test.list_before_get_change);

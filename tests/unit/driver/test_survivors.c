@@ -24,7 +24,7 @@
 
 static const struct mongo_hosts dead = {.count = 3, .hosts = {"e1:1", "e2:1", "x1:1"}};
 
-static struct driver_blob state_of(const char *json) {
+static struct blob state_of(const char *json) {
     struct driver_reading reading;
     struct error error;
     bson_error_t broken;
@@ -37,7 +37,7 @@ static struct driver_blob state_of(const char *json) {
     return reading.state;
 }
 
-static const char *text_of(const struct driver_blob *state) {
+static const char *text_of(const struct blob *state) {
     static char text[4096];
     bson_t config;
     size_t length;
@@ -53,7 +53,7 @@ static const char *text_of(const struct driver_blob *state) {
 #define assert_has(state, part) assert_non_null(strstr(text_of(state), part))
 #define assert_lacks(state, part) assert_null(strstr(text_of(state), part))
 
-static void force(const struct driver_blob *from, struct driver_blob *ret, char diff[256]) {
+static void force(const struct blob *from, struct blob *ret, char diff[256]) {
     struct error error;
     assert_int_equal(
         mongo_config_force(from, &dead, "region", REGION("west"), ret, diff, 256, &error),
@@ -61,8 +61,8 @@ static void force(const struct driver_blob *from, struct driver_blob *ret, char 
 }
 
 TEST(test_survivors_only) {
-    const struct driver_blob before = state_of(CONFIG);
-    struct driver_blob forced;
+    const struct blob before = state_of(CONFIG);
+    struct blob forced;
     char diff[256];
     force(&before, &forced, diff);
     assert_string_equal(diff, "e1:1 out, e2:1 out, x1:1 out, w1:1 1 -> 11, w2:1 0.5 -> 10");
@@ -84,7 +84,7 @@ TEST(test_survivors_only) {
 /* A forced config that was sent may have become 110,000 more than was asked for, wherever it
  * landed: the next one is above that. */
 TEST(test_the_next_one_is_above_it) {
-    const struct driver_blob before = state_of(CONFIG); /* version 3 */
+    const struct blob before = state_of(CONFIG); /* version 3 */
     struct database_target target = {.forced_version = 0};
     assert_int_equal(mongo_driver_forced_version(&target, &before), 4);
     target.forced_version = 4;
@@ -94,8 +94,8 @@ TEST(test_the_next_one_is_above_it) {
 }
 
 TEST(test_nobody_left_in_the_region) {
-    const struct driver_blob before = state_of(CONFIG);
-    struct driver_blob forced;
+    const struct blob before = state_of(CONFIG);
+    struct blob forced;
     struct error error;
     char diff[256];
     const struct mongo_hosts west = {.count = 2, .hosts = {"w1:1", "w2:1"}};
@@ -104,15 +104,14 @@ TEST(test_nobody_left_in_the_region) {
                      ERROR_NOT_FOUND);
 }
 
-static void leave_out(const struct driver_blob *from, struct left_out list[MONGO_MEMBER_MAX]) {
+static void leave_out(const struct blob *from, struct left_out list[MONGO_MEMBER_MAX]) {
     struct error error;
     uint32_t count;
     assert_int_equal(mongo_config_left_out(from, &dead, list, &count, &error), ERROR_OK);
 }
 
-static enum error_code readmit(const struct driver_blob *from, const char *host,
-                               const struct left_out *left_out, struct driver_blob *ret,
-                               char diff[256]) {
+static enum error_code readmit(const struct blob *from, const char *host,
+                               const struct left_out *left_out, struct blob *ret, char diff[256]) {
     static const struct left_out none;
     struct error error;
     return mongo_config_readmit(from, host, left_out == NULL ? &none : left_out, "region",
@@ -120,12 +119,12 @@ static enum error_code readmit(const struct driver_blob *from, const char *host,
 }
 
 TEST(test_back_in_two_steps) {
-    const struct driver_blob before = state_of(CONFIG);
+    const struct blob before = state_of(CONFIG);
     struct left_out list[MONGO_MEMBER_MAX];
-    struct driver_blob forced;
-    struct driver_blob in;
-    struct driver_blob back;
-    struct driver_blob again;
+    struct blob forced;
+    struct blob in;
+    struct blob back;
+    struct blob again;
     char diff[256];
     force(&before, &forced, diff);
     leave_out(&before, list);
@@ -151,10 +150,10 @@ TEST(test_back_in_two_steps) {
 /* One that had neither vote nor priority is as it was, and through with it; an arbiter can't be
  * without a vote. */
 TEST(test_back_in_one_step) {
-    const struct driver_blob before = state_of(CONFIG);
+    const struct blob before = state_of(CONFIG);
     struct left_out list[MONGO_MEMBER_MAX];
-    struct driver_blob forced;
-    struct driver_blob in;
+    struct blob forced;
+    struct blob in;
     char diff[256];
     force(&before, &forced, diff);
     leave_out(&before, list);
@@ -169,11 +168,11 @@ TEST(test_back_in_one_step) {
 
 /* Left out again before it had its vote back: what it had first is what counts. */
 TEST(test_left_out_twice) {
-    const struct driver_blob before = state_of(CONFIG);
+    const struct blob before = state_of(CONFIG);
     struct left_out list[MONGO_MEMBER_MAX];
-    struct driver_blob forced;
-    struct driver_blob in;
-    struct driver_blob forced_again;
+    struct blob forced;
+    struct blob in;
+    struct blob forced_again;
     char diff[256];
     force(&before, &forced, diff);
     leave_out(&before, list);
@@ -188,16 +187,16 @@ TEST(test_left_out_twice) {
 
 TEST(test_what_is_kept_of_it) {
     struct left_out list[MONGO_MEMBER_MAX];
-    struct driver_blob in;
+    struct blob in;
     struct error error;
     uint32_t count;
     char json[4096];
     char diff[256];
     (void)snprintf(json, sizeof json,
                    "{\"version\":1,\"members\":[{\"host\":\"e1:1\",\"x\":\"%01024d\"}]}", 0);
-    const struct driver_blob large = state_of(json);
+    const struct blob large = state_of(json);
     assert_int_equal(mongo_config_left_out(&large, &dead, list, &count, &error), ERROR_LIMIT);
-    const struct driver_blob from = state_of(CONFIG);
+    const struct blob from = state_of(CONFIG);
     const struct left_out rubbish = {.host = "z:1", .size_bytes = 3, .document = {1, 2, 3}};
     assert_int_equal(readmit(&from, "z:1", &rubbish, &in, diff), ERROR_NOT_FOUND);
 }
@@ -214,20 +213,20 @@ TEST(test_what_the_tag_may_say) {
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
         char json[512];
         char diff[256];
-        struct driver_blob ret;
+        struct blob ret;
         (void)snprintf(json, sizeof json,
                        "{\"version\":1,\"members\":[{\"host\":\"w:1\",\"tags\":{\"region\":"
                        "\"west\"}},{\"host\":\"e:1\",\"priority\":0,\"votes\":0,\"tags\":{"
                        "\"noctua_was\":\"%s\"}}]}",
                        rows[i].was);
-        const struct driver_blob from = state_of(json);
+        const struct blob from = state_of(json);
         assert_int_equal(readmit(&from, "e:1", NULL, &ret, diff), rows[i].error);
     }
 }
 
 TEST(test_what_is_no_config) {
-    const struct driver_blob rubbish = {.size_bytes = 3, .bytes = {1, 2, 3}};
-    struct driver_blob ret;
+    const struct blob rubbish = {.size_bytes = 3, .bytes = {1, 2, 3}};
+    struct blob ret;
     struct error error;
     char diff[256];
     assert_int_equal(mongo_config_force(&rubbish, &dead, "region", REGION("west"), &ret, diff,
@@ -242,14 +241,14 @@ TEST(test_what_is_no_config) {
 /* 5.0 and later refuse a config that makes the second member beside an arbiter electable at once.
  */
 TEST(test_beside_an_arbiter_the_vote_comes_before_the_priority) {
-    const struct driver_blob in =
+    const struct blob in =
         state_of("{\"_id\":\"rs0\",\"version\":3,\"members\":["
                  "{\"_id\":2,\"host\":\"w1:1\",\"tags\":{\"region\":\"west\"},\"priority\":10},"
                  "{\"_id\":4,\"host\":\"x1:1\",\"arbiterOnly\":true,\"priority\":0},"
                  "{\"_id\":0,\"host\":\"e1:1\",\"tags\":{\"noctua_was\":\"1/"
                  "2\"},\"priority\":0,\"votes\":0}]}");
-    struct driver_blob voting;
-    struct driver_blob back;
+    struct blob voting;
+    struct blob back;
     char diff[256];
     assert_false(mongo_config_owes_priority(&in, "e1:1"));
     assert_int_equal(readmit(&in, "e1:1", NULL, &voting, diff), ERROR_OK);
@@ -262,13 +261,13 @@ TEST(test_beside_an_arbiter_the_vote_comes_before_the_priority) {
 
 /* The set was upgraded from 4.4 while the member was out. */
 TEST(test_a_delay_gets_the_name_of_today) {
-    const struct driver_blob old = state_of("{\"_id\":\"rs0\",\"version\":3,\"members\":[{\"_id\":"
-                                            "0,\"host\":\"e1:1\",\"slaveDelay\":7}]}");
-    const struct driver_blob upgraded =
+    const struct blob old = state_of("{\"_id\":\"rs0\",\"version\":3,\"members\":[{\"_id\":"
+                                     "0,\"host\":\"e1:1\",\"slaveDelay\":7}]}");
+    const struct blob upgraded =
         state_of("{\"_id\":\"rs0\",\"version\":9,\"members\":[{\"_id\":2,\"host\":\"w1:1\","
                  "\"tags\":{\"region\":\"west\"},\"secondaryDelaySecs\":0}]}");
     struct left_out list[MONGO_MEMBER_MAX];
-    struct driver_blob in;
+    struct blob in;
     char diff[256];
     leave_out(&old, list);
     assert_int_equal(readmit(&upgraded, "e1:1", &list[0], &in, diff), ERROR_OK);
@@ -276,7 +275,7 @@ TEST(test_a_delay_gets_the_name_of_today) {
 }
 
 TEST(test_a_slow_survivor_loses_its_vote_until_it_is_readmitted) {
-    const struct driver_blob before = state_of(CONFIG);
+    const struct blob before = state_of(CONFIG);
     const struct database_target target = {.change = DRIVER_SET_FORCE,
                                            .set = {.region_tag = "region"},
                                            .regions = {"west"},
@@ -284,8 +283,8 @@ TEST(test_a_slow_survivor_loses_its_vote_until_it_is_readmitted) {
                                            .hosts = {"e1:1"},
                                            .voteless_count = 2,
                                            .voteless = {"e2:1", "w2:1"}};
-    struct driver_blob forced;
-    struct driver_blob back;
+    struct blob forced;
+    struct blob back;
     struct error error;
     char diff[256];
     assert_int_equal(mongo_driver_desired(&target, &before, &forced, diff, sizeof diff, &error),

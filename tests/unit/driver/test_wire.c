@@ -9,7 +9,7 @@
 #include "xml_bodies.h"
 
 static struct zone_target target;
-static struct driver_blob before, after;
+static struct blob before, after;
 static struct driver_change change;
 static struct error error;
 

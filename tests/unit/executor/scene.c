@@ -256,14 +256,14 @@ static void take_out(struct scene *scene, const struct played_request *request) 
             (scene->request_count - place) * sizeof scene->requests[0]);
 }
 
-static enum driver_sync sync_of(const struct scene *scene, const char *change_id) {
+static enum target_sync sync_of(const struct scene *scene, const char *change_id) {
     uint64_t place;
     if (change_id[0] == '\0') {
-        return DRIVER_SYNC_NOT_ASKED;
+        return TARGET_NOT_ASKED;
     }
     bool known = change_id[0] == 'C' && scene->change_count > 0 &&
                  text_to_u64(change_id + 1, 0, scene->change_count - 1, &place);
-    return known ? scene->changes[place] : DRIVER_SYNC_NO_SUCH_CHANGE;
+    return known ? scene->changes[place] : TARGET_NO_SUCH_CHANGE;
 }
 
 void scene_answer(struct scene *scene, struct played_request *request) {
@@ -317,7 +317,7 @@ void scene_fail_read(struct scene *scene, struct played_request *request, enum e
     scene_turn(scene);
 }
 
-static bool blobs_equal(const struct driver_blob *a, const struct driver_blob *b) {
+static bool blobs_equal(const struct blob *a, const struct blob *b) {
     return a->size_bytes == b->size_bytes && memcmp(a->bytes, b->bytes, a->size_bytes) == 0;
 }
 
@@ -338,7 +338,7 @@ bool scene_land(struct scene *scene, const struct played_request *request) {
     }
     target->landed++;
     assert_true(scene->change_count < SCENE_CHANGE_MAX);
-    scene->changes[scene->change_count++] = DRIVER_SYNC_PENDING;
+    scene->changes[scene->change_count++] = TARGET_PENDING;
     return true;
 }
 
@@ -363,7 +363,7 @@ void scene_accept(struct scene *scene, struct played_request *request) {
     scene_reply(scene, request, DRIVER_REPLY_ACCEPTED, "");
 }
 
-void scene_set_sync(struct scene *scene, enum driver_sync sync) {
+void scene_set_sync(struct scene *scene, enum target_sync sync) {
     for (uint32_t i = 0; i < scene->change_count; i++) {
         scene->changes[i] = sync;
     }
@@ -412,7 +412,7 @@ static void answer_everything(struct scene *scene) {
         } else {
             scene_reply(scene, request, DRIVER_REPLY_REFUSED, "not as expected");
         }
-        scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+        scene_set_sync(scene, TARGET_INSYNC);
     }
 }
 

@@ -26,7 +26,7 @@ struct played_target {
     bool fence_present, dead; /* dead: every read fails, by itself, in scene_settle ... */
     bool denies;              /* ... for want of rights */
     char fence[DRIVER_FENCE_MAX];
-    struct driver_blob state;
+    struct blob state;
     uint32_t landed; /* changes that took effect */
 };
 
@@ -39,7 +39,7 @@ struct played_request {
     char change_id[DRIVER_CHANGE_ID_MAX]; /* read: whose sync is asked */
     bool expects_fence, leaves_fence, has_state;
     char fence_before[DRIVER_FENCE_MAX], fence_after[DRIVER_FENCE_MAX], comment[257];
-    struct driver_blob state_before, state_after;
+    struct blob state_before, state_after;
     uint64_t deadline_ms;
     driver_read_cb on_read;
     capacity_look_cb on_look; /* of a look: one of these two, instead of on_read */
@@ -83,7 +83,7 @@ struct scene {
     uint32_t request_count;
     struct played_proposal *proposals[SCENE_PROPOSAL_MAX];
     uint32_t proposal_count;
-    enum driver_sync changes[SCENE_CHANGE_MAX]; /* "C<place>" */
+    enum target_sync changes[SCENE_CHANGE_MAX]; /* "C<place>" */
     uint32_t change_count;
     uint32_t reads, sends; /* ever asked for */
     bool holds_background; /* else a background read of a zone fails at once, uncounted */
@@ -140,7 +140,7 @@ void scene_reply(struct scene *scene, struct played_request *request, enum drive
                  const char *words);
 /* Lands, and says so. */
 void scene_accept(struct scene *scene, struct played_request *request);
-void scene_set_sync(struct scene *scene, enum driver_sync sync); /* of all changes so far */
+void scene_set_sync(struct scene *scene, enum target_sync sync); /* of all changes so far */
 
 /* Commits, answers, accepts, lets time pass, until nothing is left to do; everything in sync. */
 void scene_settle(struct scene *scene, uint32_t rounds);

@@ -34,7 +34,7 @@ static void open_intended(struct scene *scene, enum step_kind kind, uint32_t tim
     (void)scene_add_set(scene, &facts);
     group->state->spec.services[0].mongo.timeout_ms = timeout_ms;
     for (uint32_t i = 0; i < scene->target_count; i++) {
-        scene->targets[i].state = (struct driver_blob){.size_bytes = 4, .bytes = "east"};
+        scene->targets[i].state = (struct blob){.size_bytes = 4, .bytes = "east"};
     }
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     const struct step *step = scene_step(scene, 0, place_of(scene, kind));
@@ -92,7 +92,7 @@ static void promote_behind_a_config(struct scene *scene) {
     scene_commit(scene, COMMAND_ATTEMPT);
     scene_accept(scene, scene_send(scene));
     scene_commit(scene, COMMAND_ACCEPTED);
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_commit(scene, COMMAND_INTENT);
     scene_commit(scene, COMMAND_ATTEMPT);
     assert_int_equal(scene->request_count, 2);

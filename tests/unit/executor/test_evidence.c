@@ -62,10 +62,9 @@ static void on_answer(uv_timer_t *timer) {
     scene->on_sent = NULL;
     scene->on_done = NULL;
     if (on_read != NULL) {
-        struct driver_reading reading = {.sync = DRIVER_SYNC_NOT_ASKED, .fence_present = true};
+        struct driver_reading reading = {.sync = TARGET_NOT_ASKED, .fence_present = true};
         if (scene->asked[0] != '\0') {
-            reading.sync =
-                text_equal(scene->asked, scene->insync) ? DRIVER_SYNC_INSYNC : DRIVER_SYNC_PENDING;
+            reading.sync = text_equal(scene->asked, scene->insync) ? TARGET_INSYNC : TARGET_PENDING;
         }
         (void)TEXT_COPY(reading.fence, scene->fence);
         on_read(scene->context, NULL, &reading);

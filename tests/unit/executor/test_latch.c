@@ -32,7 +32,7 @@ static struct played_target *latch_of(struct scene *scene) {
 }
 
 static void assert_records(struct scene *scene, const char *wanted) {
-    static struct driver_blob expected;
+    static struct blob expected;
     records_make_state(wanted, &expected);
     assert_string_equal((const char *)zone_of(scene)->state.bytes, (const char *)expected.bytes);
 }

@@ -20,7 +20,7 @@ TEST(test_a_move_step_by_step, PLAYED) {
     fields = &scene_proposal(scene, COMMAND_INTENT)->command.step;
     assert_int_equal(fields->step, DNS);
     assert_string_equal(fields->fence, ADOPTED_FENCE);
-    const struct driver_blob *there = &the_target(scene)->state;
+    const struct blob *there = &the_target(scene)->state;
     assert_int_equal(fields->before.size_bytes, there->size_bytes);
     assert_memory_equal(fields->before.bytes, there->bytes, there->size_bytes);
     assert_non_null(strstr(fields->detail, "192.0.2.2"));
@@ -59,7 +59,7 @@ TEST(test_a_move_step_by_step, PLAYED) {
     assert_true(scene_is_quiet(scene));
     scene_pass_ms(scene, 1);
     scene_turn(scene);
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
     fields = &scene_proposal(scene, COMMAND_OUTCOME)->command.step;
     assert_int_equal(fields->outcome, STEP_DONE);
@@ -84,7 +84,7 @@ TEST(test_questions_become_rare, PLAYED) {
         scene_turn(scene);
         scene_answer(scene, scene_read(scene)); /* PENDING */
     }
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_pass_ms(scene, 8000);
     scene_settle(scene, 20);
     assert_int_equal(scene_step(scene, 0, DNS)->phase, STEP_DONE);
@@ -183,7 +183,7 @@ TEST(test_an_adoption_by_a_group_from_a_copy, PLAYED) {
 
 TEST(test_a_release, PLAYED) {
     struct scene *scene = *state;
-    struct driver_blob there = the_target(scene)->state;
+    struct blob there = the_target(scene)->state;
     scene_act(scene, EXECUTION_RELEASE);
     scene_turn(scene);
     scene_answer(scene, scene_read(scene));
@@ -237,7 +237,7 @@ TEST(test_a_release_that_finds_a_new_fence, PLAYED) {
 
 TEST(test_a_repair, PLAYED) {
     struct scene *scene = *state;
-    struct driver_blob right = the_target(scene)->state;
+    struct blob right = the_target(scene)->state;
     scene_set_address(the_target(scene), "198.51.100.7"); /* somebody's */
     scene_act(scene, EXECUTION_REPAIR);
     scene_turn(scene);

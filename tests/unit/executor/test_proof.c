@@ -35,7 +35,7 @@ TEST(test_lost_reply_touch_accepted_done, PLAYED) {
     pass_wait(scene);
     assert_string_equal(executor_trouble(scene->executor, "nocturnal", DNS), "");
     assert_string_equal(scene_read(scene)->change_id, "C1");
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
     expect_outcome(scene, STEP_DONE);
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
@@ -82,7 +82,7 @@ TEST(test_an_accepted_change_is_forgotten, PLAYED) {
     scene_commit(scene, COMMAND_ACCEPTED);
     pass_wait(scene);
     *the_target(scene) = before;
-    scene_set_sync(scene, DRIVER_SYNC_NO_SUCH_CHANGE);
+    scene_set_sync(scene, TARGET_NO_SUCH_CHANGE);
     scene_answer(scene, scene_read(scene));
     assert_int_equal(scene_proposal(scene, COMMAND_ATTEMPT)->command.step.attempt, 2);
     scene_settle(scene, 20);
@@ -95,7 +95,7 @@ TEST(test_an_accepted_change_that_nobody_knows_is_touched, PLAYED) {
     scene_accept(scene, bring_to_sent(scene));
     scene_commit(scene, COMMAND_ACCEPTED);
     pass_wait(scene);
-    scene_set_sync(scene, DRIVER_SYNC_NO_SUCH_CHANGE);
+    scene_set_sync(scene, TARGET_NO_SUCH_CHANGE);
     scene_answer(scene, scene_read(scene));
     scene_accept(scene, scene_send(scene));
     assert_string_equal(scene_proposal(scene, COMMAND_ACCEPTED)->command.step.change_id, "C1");
@@ -134,7 +134,7 @@ TEST(test_a_foreign_change_is_closed_burnt_refused, PLAYED) {
     assert_string_equal(scene_read(scene)->change_id, "C0");
     scene_answer(scene, scene_read(scene)); /* PENDING */
     pass_wait(scene);
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
     expect_outcome(scene, STEP_REFUSED);
     assert_int_equal(group_execution(&scene->group)->result, RESULT_HALF_MOVED);
@@ -157,7 +157,7 @@ TEST(test_a_burn_whose_reply_is_lost, PLAYED) {
     scene_accept(scene, touch);
     pass_wait(scene);
     assert_string_equal(scene_read(scene)->change_id, "C1");
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
     expect_outcome(scene, STEP_REFUSED);
 }
@@ -168,7 +168,7 @@ TEST(test_a_burn_that_is_forgotten_is_sent_again, PLAYED) {
     struct played_target before = *the_target(scene);
     scene_accept(scene, burn);
     *the_target(scene) = before;
-    scene_set_sync(scene, DRIVER_SYNC_NO_SUCH_CHANGE);
+    scene_set_sync(scene, TARGET_NO_SUCH_CHANGE);
     pass_wait(scene);
     scene_answer(scene, scene_read(scene));
     assert_string_equal(scene_send(scene)->fence_after, BURNT_FENCE);
@@ -195,7 +195,7 @@ TEST(test_the_late_request_beats_the_burn, PLAYED) {
     assert_string_equal(scene_send(scene)->fence_after, MOVED_FENCE);
     scene_accept(scene, scene_send(scene));
     pass_wait(scene);
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
     expect_outcome(scene, STEP_DONE);
 }
@@ -292,7 +292,7 @@ TEST(test_a_new_leader_goes_on) {
                     scene_pass_ms(&scene, 250);
                 } else if (scene.requests[0]->is_send) {
                     scene_accept(&scene, scene_send(&scene));
-                    scene_set_sync(&scene, DRIVER_SYNC_INSYNC);
+                    scene_set_sync(&scene, TARGET_INSYNC);
                 } else {
                     scene_answer(&scene, scene_read(&scene));
                 }
@@ -328,7 +328,7 @@ TEST(test_another_leaders_burn_must_be_proved, PLAYED) {
     pass_wait(scene);
     *the_target(scene) = before;
     scene_set_address(the_target(scene), "192.0.2.77");
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
     scene_commit(scene, COMMAND_CLOSING);
     scene_answer(scene, scene_read(scene));
@@ -344,7 +344,7 @@ TEST(test_another_leaders_burn_must_be_proved, PLAYED) {
     assert_string_equal(scene_send(scene)->fence_before, BURNT_FENCE); /* touched, not believed */
     assert_string_equal(scene_send(scene)->fence_after, BURNT_FENCE);
     scene_accept(scene, scene_send(scene));
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     pass_wait(scene);
     scene_answer(scene, scene_read(scene));
     expect_outcome(scene, STEP_REFUSED);
@@ -382,7 +382,7 @@ TEST(test_a_debt_is_burnt_before_the_next_move, PLAYED) {
     assert_int_equal(group_service(&scene->group)->active, WEST); /* not before it is settled */
     scene_accept(scene, burn);
     pass_wait(scene);
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
     assert_int_equal(scene_proposal(scene, COMMAND_OUTCOME)->command.step.outcome, STEP_DONE);
     scene_commit(scene, COMMAND_OUTCOME);
@@ -431,7 +431,7 @@ TEST(test_an_own_zone_is_compared_when_its_fence_shows, PLAYED) {
     scene_commit(scene, COMMAND_ACCEPTED);
     pass_wait(scene);
     scene_set_address(the_target(scene), "192.0.2.1");
-    scene_set_sync(scene, DRIVER_SYNC_INSYNC);
+    scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
     expect_outcome(scene, STEP_DONE);
     assert_non_null(strstr(scene_step(scene, 0, DNS)->detail, "its records differ"));

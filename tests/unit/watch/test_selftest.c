@@ -58,9 +58,9 @@ static void read_zone(struct driver *driver, const struct driver_target *target,
     static const struct zone_listing listing = {.sets = &set, .count = 1};
     struct driver_reading *reading = &test.reading;
     (void)driver;
-    *reading = (struct driver_reading){.sync = change_id[0] == '\0'         ? DRIVER_SYNC_NOT_ASKED
-                                               : test.flaw == NEVER_IN_SYNC ? DRIVER_SYNC_PENDING
-                                                                            : DRIVER_SYNC_INSYNC};
+    *reading = (struct driver_reading){.sync = change_id[0] == '\0'         ? TARGET_NOT_ASKED
+                                               : test.flaw == NEVER_IN_SYNC ? TARGET_PENDING
+                                                                            : TARGET_INSYNC};
     reading->zone.listing = target->zone.listing == LISTING_NONE ? NULL : &listing;
     (void)TEXT_COPY(reading->fence, text_at(target));
     reading->fence_present = reading->fence[0] != '\0';

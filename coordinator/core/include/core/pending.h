@@ -34,8 +34,6 @@ struct effect {
 void state_pending(const struct state *state,
                    void (*on_effect)(void *context, const struct effect *), void *context);
 
-enum target_sync { TARGET_PENDING, TARGET_INSYNC, TARGET_NO_SUCH_CHANGE, TARGET_NOT_ASKED };
-
 /* What the executor has read at a step's target. */
 struct target_reading {
     /* Whether the target reports the step's change as "in sync", which means that the change is

@@ -422,10 +422,14 @@ struct spec_revision {
 
 /* The state of a target before or after a step, in a format that only the target's driver reads. */
 struct blob {
-    bool used;
+    bool used; /* matters only in the state and in commands; drivers ignore it */
     uint32_t size_bytes;
     uint8_t bytes[BLOB_SIZE];
 };
+
+/* What a target says about an earlier change. With TARGET_NO_SUCH_CHANGE, the provider doesn't know
+ * the change, or has forgotten it. With TARGET_NOT_ASKED, the read named no change. */
+enum target_sync { TARGET_PENDING, TARGET_INSYNC, TARGET_NO_SUCH_CHANGE, TARGET_NOT_ASKED };
 
 /* The group's last RECOVER entry. All fields are zero if there was none. */
 struct last_recovery {

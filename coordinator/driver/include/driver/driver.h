@@ -13,6 +13,7 @@
 #include <stdint.h>
 
 #include "base/error.h"
+#include "core/state.h"
 #include "driver/target.h"
 
 /* The size of a fence's text. A fence is "<group>/<eid>", where the eid (effect ID) is the unique
@@ -20,21 +21,8 @@
  * characters [-A-Za-z0-9_./():]. The size is 255 bytes, the most that a TXT string holds, plus the
  * NUL. */
 #define DRIVER_FENCE_MAX 256
-#define DRIVER_STATE_MAX 16384 /* size limit of a target's state, as read or as wanted */
 #define DRIVER_CHANGE_ID_MAX 64
 #define DRIVER_FENCE_FORM_MAX 2048
-
-struct driver_blob {
-    uint32_t size_bytes;
-    uint8_t bytes[DRIVER_STATE_MAX];
-};
-
-enum driver_sync {
-    DRIVER_SYNC_PENDING,
-    DRIVER_SYNC_INSYNC,
-    DRIVER_SYNC_NO_SUCH_CHANGE, /* the provider doesn't know the change, or has forgotten it */
-    DRIVER_SYNC_NOT_ASKED,      /* the caller of `read` gave no change_id */
-};
 
 struct zone_reading {
     /* Bit i is about the record records[i] of struct zone_target. The bit is set if the zone has
@@ -71,7 +59,7 @@ struct driver_reading {
     /* The caller of `read` may pass the ID of an earlier change. This field then says whether that
      * change has reached all of the provider's servers. The driver asks for this status *before* it
      * lists the records. */
-    enum driver_sync sync;
+    enum target_sync sync;
     bool fence_present;
     char fence[DRIVER_FENCE_MAX];
     /* Zones only: an exact copy of the DNS record sets that contain the fence. They may differ from
@@ -81,7 +69,7 @@ struct driver_reading {
     char fence_form[DRIVER_FENCE_FORM_MAX];
     /* The target's content, such as a zone's records or a replica set's config. The encoding is
      * canonical: the same content always gives the same bytes. */
-    struct driver_blob state;
+    struct blob state;
     /* A short description of the target's content for people, such as "nocturnal.com A alias
      * dualstack.web-1...". */
     char summary[256];
@@ -145,7 +133,7 @@ struct driver_change {
     /* The target's expected and wanted content. If the change affects only the fence, both are
      * NULL. Otherwise state_before is the unmodified `state` of a driver_reading, state_after lists
      * the same records with their new values, and fence_before must not be NULL. */
-    const struct driver_blob *state_before, *state_after;
+    const struct blob *state_before, *state_after;
     /* A comment that Route 53 stores with the change, of at most 256 characters. The executor puts
      * the step's unique ID here. */
     const char *comment;

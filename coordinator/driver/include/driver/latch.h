@@ -5,7 +5,7 @@
  * A change is one conditional PUT. It names the ETag (S3's hash of the content) that the object had
  * when it was read, and S3 refuses the PUT if the object has changed since. Each change carries a
  * new fence, so no ETag ever recurs, and a late or duplicated request is refused. S3 is strongly
- * consistent, so every reading has the status DRIVER_SYNC_INSYNC. Source: S3 user guide, "How to
+ * consistent, so every reading has the status TARGET_INSYNC. Source: S3 user guide, "How to
  * prevent object overwrites with conditional writes". */
 #ifndef DRIVER_LATCH_H
 #define DRIVER_LATCH_H
@@ -28,12 +28,12 @@ enum error_code latch_create(const struct latch_options *options, struct driver 
 /* Writes into `ret` the state that the latch's object should have: the keyword EVICT if
  * target->evicts is true, and otherwise KEEP. `diff` describes the change from `as_read` for
  * people, and is "" if nothing changes. Pure. */
-void latch_desired(const struct latch_target *target, const struct driver_blob *as_read,
-                   struct driver_blob *ret, char *diff, size_t diff_size);
+void latch_desired(const struct latch_target *target, const struct blob *as_read, struct blob *ret,
+                   char *diff, size_t diff_size);
 
 /* Returns true if the latch's state has the keyword EVICT, which sends traffic away from the home
  * region. Pure. */
-bool latch_state_evicts(const struct driver_blob *state);
+bool latch_state_evicts(const struct blob *state);
 
 /* Writes the S3 key of a service's latch object, such as "noctua/prod/nocturnal". Pure. */
 #define LATCH_KEY_SIZE (2 * NAME_SIZE + 8)
@@ -98,7 +98,7 @@ struct latch_zone {
     const char *id;
     /* The service's records, as they were read from the zone. NULL if these records are failover
      * pairs already, so that the script needn't change them. */
-    const struct driver_blob *state;
+    const struct blob *state;
 };
 
 /* Writes the shell script that sets a latch up. An admin runs the script, because it needs

@@ -79,21 +79,21 @@ struct driver *mongo_driver_create(const struct mongo_driver_options *options);
 /* Writes into `ret` the replica set's config that results from applying target->change to the
  * config `as_read`. `diff` describes the change for people, and is "" if nothing changes. Pure. */
 enum error_code mongo_driver_desired(const struct database_target *target,
-                                     const struct driver_blob *as_read, struct driver_blob *ret,
-                                     char *diff, size_t diff_size, struct error *error);
+                                     const struct blob *as_read, struct blob *ret, char *diff,
+                                     size_t diff_size, struct error *error);
 
 /* Returns the version number that Noctua will put into a new forced config. The MongoDB server will
  * add up to MONGO_FORCE_JUMP to that number. The new version must be above the version of the
  * previous forced config. So at the time of this call, target->forced_version must still describe
  * the previous forced config, or be 0 if there was none. Pure. */
 uint64_t mongo_driver_forced_version(const struct database_target *target,
-                                     const struct driver_blob *as_read);
+                                     const struct blob *as_read);
 
 /* Lists the members that a forced reconfiguration (DRIVER_SET_FORCE) removes from the config
  * `as_read`. Fails with ERROR_LIMIT if a member's entry in the config is too large for struct
  * left_out. Pure. */
 enum error_code mongo_driver_left_out(const struct database_target *target,
-                                      const struct driver_blob *as_read,
+                                      const struct blob *as_read,
                                       struct left_out list[MONGO_MEMBER_MAX], uint32_t *ret_count,
                                       struct error *error);
 

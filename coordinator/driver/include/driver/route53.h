@@ -38,7 +38,7 @@ enum error_code route53_create(const struct route53_options *options, struct dri
 /* Writes a change batch, as JSON for the AWS CLI, that turns each simple record in `as_read` into a
  * failover pair. Both record sets of a pair keep the record's value, and the PRIMARY set gets the
  * health check `health_check_id`. */
-enum error_code route53_write_pairs(const struct driver_blob *as_read, const char *health_check_id,
+enum error_code route53_write_pairs(const struct blob *as_read, const char *health_check_id,
                                     struct buffer *ret_json, struct error *error);
 
 #endif

@@ -64,25 +64,24 @@ struct zone_value {
  * Fails if there are no records, if a record isn't in `as_read`, if an action doesn't fit its
  * record, if the hosted zone of an alias is unknown (the message asks for zone_id), or if Route 53
  * would refuse a PRIMARY set. */
-enum error_code zone_desired_state(const struct zone_target *target,
-                                   const struct driver_blob *as_read,
+enum error_code zone_desired_state(const struct zone_target *target, const struct blob *as_read,
                                    const struct zone_value *values, uint32_t value_count,
-                                   struct driver_blob *ret_state, char diff[ZONE_DIFF_MAX],
+                                   struct blob *ret_state, char diff[ZONE_DIFF_MAX],
                                    struct error *error);
 
 /* Returns true if `as_read` has at least one record set, and each belongs to a failover pair. */
-bool zone_are_pairs(const struct driver_blob *as_read);
+bool zone_are_pairs(const struct blob *as_read);
 /* Returns true if all record sets in `as_read` belong to failover pairs (zone_are_pairs), and the
  * health check `health_check_id` alone decides which set of each pair Route 53 serves. */
-bool zone_pairs_follow(const struct driver_blob *as_read, const char *health_check_id);
+bool zone_pairs_follow(const struct blob *as_read, const char *health_check_id);
 /* Writes into `ret_id` the ID of the health check that alone decides which record set of each
  * failover pair is served (see zone_pairs_follow). Writes "" if there is no such check. */
 #define ZONE_CHECK_ID_SIZE 65
-void zone_find_check(const struct driver_blob *as_read, char ret_id[ZONE_CHECK_ID_SIZE]);
+void zone_find_check(const struct blob *as_read, char ret_id[ZONE_CHECK_ID_SIZE]);
 
 /* Finds the records that differ from the wanted `values`, so that zone_desired_state would change
  * them. Sets bit i of *ret_records if target->records[i] is such a record. */
-enum error_code zone_differing(const struct zone_target *target, const struct driver_blob *as_read,
+enum error_code zone_differing(const struct zone_target *target, const struct blob *as_read,
                                const struct zone_value *values, uint32_t value_count,
                                uint32_t *ret_records, struct error *error);
 
@@ -90,7 +89,7 @@ enum error_code zone_differing(const struct zone_target *target, const struct dr
  * Of those records, it picks the one with the longest TTL in the zone. *ret_record receives that
  * record's index in target->records, and *ret_ttl_s receives its TTL in the zone. If all TTLs are
  * as wanted, *ret_record receives target->record_count. */
-enum error_code zone_other_ttl(const struct zone_target *target, const struct driver_blob *as_read,
+enum error_code zone_other_ttl(const struct zone_target *target, const struct blob *as_read,
                                const struct zone_value *values, uint32_t value_count,
                                uint32_t *ret_record, uint32_t *ret_ttl_s, struct error *error);
 
@@ -113,14 +112,14 @@ struct zone_view {
 
 /* Builds the state that the records should have when `region` is active. `diff` describes the
  * changes for people, in one line. */
-enum error_code zone_desired(const struct zone_view *view, uint32_t region, struct driver_blob *ret,
+enum error_code zone_desired(const struct zone_view *view, uint32_t region, struct blob *ret,
                              char *diff, size_t diff_size, struct error *error);
 
 /* Computes the records with which the latch can move traffic; the latch is then called "armed". In
  * each failover pair, the PRIMARY record set points to the home region, and the SECONDARY set
  * points to the standby region that has the latch. Fails with ERROR_INVALID if the records aren't
  * failover pairs yet. */
-enum error_code zone_armed(const struct zone_view *view, struct driver_blob *ret, char *diff,
+enum error_code zone_armed(const struct zone_view *view, struct blob *ret, char *diff,
                            size_t diff_size, struct error *error);
 bool zone_is_armed(const struct zone_view *view);
 
@@ -171,8 +170,7 @@ struct zone_checked_set {
 /* Lists the service's weighted and failover record sets that have a health check in `as_read`, and
  * returns how many there are. Simple records are left out, because Route 53 serves them whatever
  * their health check says. */
-uint32_t zone_find_checked_sets(const struct spec_service *service,
-                                const struct driver_blob *as_read,
+uint32_t zone_find_checked_sets(const struct spec_service *service, const struct blob *as_read,
                                 struct zone_checked_set ret[DRIVER_RECORD_MAX]);
 
 #endif
