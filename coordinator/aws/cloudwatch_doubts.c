@@ -10,15 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/number.h"
 #include "base/text.h"
 
 /* The largest number that is accepted from a reply, so that the product of two numbers can't
  * overflow. It equals 30 days in seconds. */
 #define NUMBER_MAX 2592000
-
-static uint64_t greater(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
 
 /* Returns the number in the child element `name`, or 0 if that element is missing, isn't a number,
  * or exceeds NUMBER_MAX. */
@@ -45,9 +42,9 @@ static uint64_t metric_hold_s(const struct xml_document *reply, const struct xml
     uint64_t period_s = read_number(reply, alarm, "Period");
     const struct xml_node *query = xml_first_child(reply, xml_child(reply, alarm, "Metrics"));
     for (; query != NULL; query = xml_next(reply, query)) {
-        period_s = greater(period_s, read_number(reply, query, "Period"));
+        period_s = larger(period_s, read_number(reply, query, "Period"));
         period_s =
-            greater(period_s, read_number(reply, xml_child(reply, query, "MetricStat"), "Period"));
+            larger(period_s, read_number(reply, xml_child(reply, query, "MetricStat"), "Period"));
     }
     return period_s * (spare_points(reply, alarm, "EvaluationPeriods", "DatapointsToAlarm") + 1);
 }
@@ -77,7 +74,7 @@ static uint64_t log_hold_s(const struct xml_document *reply, const struct xml_no
     const struct xml_node *schedule = xml_child(
         reply, xml_child(reply, alarm, "ScheduledQueryConfiguration"), "ScheduleConfiguration");
     uint64_t rate_s = read_rate_s(xml_child_text_or_empty(reply, schedule, "ScheduleExpression"));
-    return greater(rate_s, read_number(reply, schedule, "StartTimeOffset")) +
+    return larger(rate_s, read_number(reply, schedule, "StartTimeOffset")) +
            rate_s * spare_points(reply, alarm, "QueryResultsToEvaluate", "QueryResultsToAlarm");
 }
 
@@ -127,8 +124,8 @@ struct source_doubts cloudwatch_find_doubts(const struct xml_document *reply,
         [SOURCE_IDLE_ALARM] = xml_child_equals(reply, alarm, "StateValue", "ALARM") &&
                               can_fire_when_idle(reply, alarm),
     };
-    uint64_t hold_s = greater(metric_hold_s(reply, alarm),
-                              greater(promql_hold_s(reply, alarm), log_hold_s(reply, alarm)));
+    uint64_t hold_s = larger(metric_hold_s(reply, alarm),
+                             larger(promql_hold_s(reply, alarm), log_hold_s(reply, alarm)));
     struct source_doubts doubts = {.hold_s = hold_s < NUMBER_MAX ? (uint32_t)hold_s : NUMBER_MAX};
     for (unsigned kind = 0; kind < SOURCE_DOUBT_COUNT; kind++) {
         doubts.kinds |= (uint32_t)holds[kind] << kind;

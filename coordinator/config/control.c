@@ -67,10 +67,6 @@ struct search {
     uint32_t by_host, by_port;
 };
 
-static uint32_t region_bit(uint32_t region) {
-    return region < REGION_MAX ? UINT32_C(1) << region : 0;
-}
-
 static size_t length_without_dot(const char *host, size_t length) {
     return length > 0 && host[length - 1] == '.' ? length - 1 : length;
 }

@@ -22,10 +22,6 @@
 
 /* --- the regions that may be writable --- */
 
-static uint32_t region_bit(uint32_t region) {
-    return region < REGION_MAX ? UINT32_C(1) << region : 0;
-}
-
 static uint32_t first_region_in(uint32_t regions) {
     return regions == 0 ? NONE_INDEX : (uint32_t)__builtin_ctz(regions);
 }

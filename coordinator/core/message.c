@@ -42,16 +42,12 @@ uint32_t message_told(const struct state *state, uint32_t service, const char *r
     return last_told_number(s->told, s->told_count, receiver, s->execution.epoch);
 }
 
-static uint64_t span_ms(uint64_t from_ms, uint64_t to_ms) {
-    return to_ms > from_ms ? to_ms - from_ms : 0;
-}
-
 /* Returns the sequence number of the `progress` message that is due now, or MESSAGE_NONE if none is
  * due. The argument `told` is the sequence number of the last message that was delivered to the
  * receiver. */
 static uint32_t progress_due(uint32_t told, uint64_t start_wall_ms,
                              const struct message_times *times) {
-    uint64_t open_ms = span_ms(start_wall_ms, times->wall_ms);
+    uint64_t open_ms = elapsed_ms(start_wall_ms, times->wall_ms);
     uint64_t number = times->every_ms == 0 ? 0 : MESSAGE_FIRST + open_ms / times->every_ms;
     return number > told && number < MESSAGE_LAST ? (uint32_t)number : MESSAGE_NONE;
 }
@@ -61,7 +57,7 @@ static uint32_t progress_due(uint32_t told, uint64_t start_wall_ms,
 static uint64_t lasted_ms(const struct execution *execution, uint64_t wall_ms) {
     bool lasts = execution->phase != EXECUTION_ENDED || execution->result == RESULT_STOPPED ||
                  execution->result == RESULT_HALF_MOVED;
-    return span_ms(execution->start_wall_ms, lasts ? wall_ms : execution->end_wall_ms);
+    return elapsed_ms(execution->start_wall_ms, lasts ? wall_ms : execution->end_wall_ms);
 }
 
 uint32_t message_due(const struct state *state, uint32_t service, const char *receiver,
@@ -161,7 +157,7 @@ uint32_t message_due_of_run(const struct run *run, const char *receiver,
     if (told != MESSAGE_NONE) {
         return progress_due(told, incident.start_wall_ms, times);
     }
-    bool has_lasted = span_ms(incident.start_wall_ms, times->wall_ms) >= times->delay_ms;
+    bool has_lasted = elapsed_ms(incident.start_wall_ms, times->wall_ms) >= times->delay_ms;
     return has_lasted && run_has_room_for_receiver(run, incident.id) ? MESSAGE_FIRST : MESSAGE_NONE;
 }
 

@@ -140,6 +140,10 @@ uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name) {
     return find_named(runbook->inputs, sizeof *runbook->inputs, runbook->input_count, name);
 }
 
+bool spec_record_directs_users(const struct spec_record *record) {
+    return !text_equal(record->type, "TXT");
+}
+
 uint64_t spec_longest_ttl_ms(const struct spec_service *service) {
     const uint64_t alias_ms = 60000; /* an alias has the TTL of the load balancer's own record */
     uint64_t longest_ms = 0;

@@ -124,7 +124,7 @@ static void compare_regions(const struct state *state, uint32_t service,
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         struct report_opinion *other = &opinions[r];
         other->is_better =
-            r != active && (other->value == OPINION_UP || other->value == OPINION_DEGRADED) &&
+            r != active && opinion_value_is_alive(other->value) &&
             other->errors_percent * ERRORS_BETTER_FACTOR <= opinions[active].errors_percent;
     }
 }

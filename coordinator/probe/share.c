@@ -4,12 +4,10 @@
 
 #include <string.h>
 
+#include "base/number.h"
+
 #define HOUR_MS 3600000
 #define OUTAGE_FAILURES (ERRORS_FAILURES_MIN - 1) /* the longest run counts as so many failures */
-
-static uint32_t larger(uint32_t a, uint32_t b) {
-    return a > b ? a : b;
-}
 
 void probe_share_init(struct probe_share *share, uint32_t percent, uint32_t window_ms,
                       uint32_t interval_ms) {

@@ -119,17 +119,13 @@ static bool moment_is_current(const struct watched *watched) {
            now.is_moving == watched->moment.is_moving;
 }
 
-static bool directs_users(const struct spec_record *record) {
-    return !text_equal(record->type, "TXT");
-}
-
 static bool needs_queries(const struct dns_watch *watch, uint32_t service) {
     const struct state *state = poller_state(&watch->poller);
     const struct spec_service *spec = &state->spec.services[service];
     bool any = false;
     for (uint32_t i = 0; i < spec->record_count; i++) {
         const struct spec_record *record = &spec->records[i];
-        any = any || (directs_users(record) &&
+        any = any || (spec_record_directs_users(record) &&
                       zone_queries_name_servers(driver_of(watch, &spec->zones[record->zone])));
     }
     return any && service_is_managed(&state->services[service]);
@@ -201,7 +197,7 @@ static void ask_next_record(struct watched *watched) {
     struct dns_answers why;
     for (; watched->record < spec->record_count; watched->record++) {
         const struct spec_record *record = &spec->records[watched->record];
-        if (!directs_users(record)) {
+        if (!spec_record_directs_users(record)) {
             continue;
         }
         target_of_zone(state, watched->service, record->zone, &target);

@@ -206,7 +206,7 @@ static void ask_next_record(struct search *search) {
         struct driver *driver =
             search->finder->poller.options.drivers[spec_zone_kind(&spec->zones[record->zone])];
         if ((search->found.doubtful_zones >> record->zone & 1) == 0 ||
-            text_equal(record->type, "TXT")) {
+            !spec_record_directs_users(record)) {
             continue;
         }
         /* If this node started while the provider's API was down, it doesn't know the zone's

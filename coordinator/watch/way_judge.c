@@ -9,13 +9,9 @@
 #include "base/text.h"
 #include "config/name_findings.h"
 
-static bool directs_users(const struct spec_record *record) {
-    return !text_equal(record->type, "TXT");
-}
-
 /* Whether the record has this name, or is a wildcard that covers it. */
 static bool answers_for(const struct spec_record *record, const char *name) {
-    return directs_users(record) &&
+    return spec_record_directs_users(record) &&
            (text_equal(record->name, name) ||
             (text_starts_with(record->name, "*.") && text_ends_with(name, record->name + 1)));
 }
@@ -23,7 +19,7 @@ static bool answers_for(const struct spec_record *record, const char *name) {
 static const struct spec_record *find_record(const struct spec_service *service, const char *name) {
     for (uint32_t i = 0; i < service->record_count; i++) {
         const struct spec_record *record = &service->records[i];
-        if (name == NULL ? directs_users(record) : answers_for(record, name)) {
+        if (name == NULL ? spec_record_directs_users(record) : answers_for(record, name)) {
             return record;
         }
     }
@@ -36,7 +32,8 @@ bool way_is_in_doubt(const struct spec_service *service) {
     bool is_record = false;
     for (uint32_t i = 0; i < service->record_count; i++) {
         const struct spec_record *record = &service->records[i];
-        is_record = is_record || (directs_users(record) && text_equal(record->name, host));
+        is_record =
+            is_record || (spec_record_directs_users(record) && text_equal(record->name, host));
     }
     return find_record(service, NULL) != NULL && !is_record &&
            inet_pton(AF_INET, host, &address) != 1 && inet_pton(AF_INET6, host, &address) != 1;

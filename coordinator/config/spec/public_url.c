@@ -56,7 +56,7 @@ static bool has_address_record(const struct spec_service *service, const char *n
     bool has = false;
     for (uint32_t i = 0; i < service->record_count; i++) {
         const struct spec_record *record = &service->records[i];
-        has = has || (!text_equal(record->type, "TXT") &&
+        has = has || (spec_record_directs_users(record) &&
                       (name == NULL || text_equal(record->name, name)));
     }
     return has;

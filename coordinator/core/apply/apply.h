@@ -8,6 +8,7 @@
 #ifndef CORE_APPLY_H
 #define CORE_APPLY_H
 
+#include "base/number.h"
 #include "core/command.h"
 #include "core/policy.h"
 #include "core/state.h"
@@ -335,10 +336,6 @@ const char *region_name(const struct state *state, uint32_t region);
  * least 1, because a stored time of 0 means "never". */
 static inline uint64_t committed_time_nonzero(const struct state *state) {
     return state->time_ms > 0 ? state->time_ms : 1;
-}
-
-static inline uint64_t larger(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
 }
 
 static inline uint32_t majority(uint32_t count) {

@@ -105,10 +105,6 @@ static void reindex_opinions(struct state *state, const struct node *old, uint32
     }
 }
 
-static bool opinion_value_is_alive(enum opinion_value value) {
-    return value == OPINION_UP || value == OPINION_DEGRADED;
-}
-
 /* Stores a node's new opinion of a region.
  *
  * last_alive_index is the index of the last log entry at which the node still saw the region alive.

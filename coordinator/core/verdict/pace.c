@@ -2,6 +2,7 @@
  * status` shows these times as upper bounds. See core/pace.h. */
 #include "core/pace.h"
 
+#include "base/number.h"
 #include "core/steady.h"
 
 /* The time allowed for the nodes to elect a new leader, since the leader may die with the active
@@ -11,10 +12,6 @@
  * reach the leader. */
 #define ENTRIES_MS 2000
 #define ROUNDING_MS 5000
-
-static uint64_t larger(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
 
 uint64_t pace_results_ms(uint32_t interval_ms, uint32_t timeout_ms, uint32_t count) {
     uint64_t longest_interval_ms = (uint64_t)interval_ms + interval_ms / PACE_JITTER_DIVISOR;

@@ -2,9 +2,7 @@
  * or instances that AWS has reported. */
 #include "scaler.h"
 
-static uint32_t greater(uint32_t a, uint32_t b) {
-    return a > b ? a : b;
-}
+#include "base/number.h"
 
 bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim aim,
                         uint32_t number, struct scaler_numbers *ret) {
@@ -18,11 +16,11 @@ bool scaler_find_change(const struct scaler_reading *reading, enum capacity_aim 
             ret->desired = number;
         }
     } else if (has_floor && (reading->floor < number || reading->desired < number)) {
-        ret->floor = greater(reading->floor, number);
+        ret->floor = larger(reading->floor, number);
         /* Whenever the minimum (`floor`) or the maximum (`ceiling`) is written, AWS removes the
          * tasks or instances above the maximum. So raise the maximum too, if it is below the
          * desired count or the new minimum. */
-        uint32_t most = greater(reading->desired, ret->floor);
+        uint32_t most = larger(reading->desired, ret->floor);
         ret->ceiling = reading->ceiling < most ? most : NONE_INDEX;
     } else if (!has_floor && reading->desired < number) {
         ret->desired = number;

@@ -36,9 +36,9 @@ static bool is_in_spec(const struct survey *survey, const struct zone_set *set) 
 }
 
 /* Returns true if the record is in the zone that is being checked, and is of a type that directs
- * users to the service, which means any type but TXT. */
+ * users to the service. */
 static bool directs_users(const struct survey *survey, const struct spec_record *record) {
-    return record->zone == survey->zone && !text_equal(record->type, "TXT");
+    return record->zone == survey->zone && spec_record_directs_users(record);
 }
 
 static bool is_of_type(const struct zone_set *set, const char *one, const char *other) {

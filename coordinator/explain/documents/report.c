@@ -18,10 +18,6 @@
 /* The list of events in a post-mortem begins this long before the outage or the move. */
 #define LEAD_IN_MS 10000
 
-static uint64_t later_of(uint64_t a_ms, uint64_t b_ms) {
-    return a_ms > b_ms ? a_ms : b_ms;
-}
-
 /* --- outages --- */
 
 /* Returns outage number `n`. A caller visits all outages by counting `n` up from 0 until the result
@@ -43,7 +39,7 @@ static const struct outage_record *outage_at(const struct state *state, uint64_t
 /* Returns when the outage ended, or the current time if it still lasts. */
 static uint64_t outage_end_ms(const struct facts *facts, const struct outage_record *outage) {
     return outage->ended_wall_ms != 0 ? outage->ended_wall_ms
-                                      : later_of(facts->wall_ms, outage->began_wall_ms);
+                                      : larger(facts->wall_ms, outage->began_wall_ms);
 }
 
 /* Whether only the checks have failed: `public_url` kept working, and the service stayed. */
@@ -121,7 +117,7 @@ struct figures {
 static void note_worst(struct worst *worst, uint64_t ms) {
     worst->has_unknown = worst->has_unknown || ms == UNKNOWN;
     worst->has_any = worst->has_any || ms != UNKNOWN;
-    worst->ms = ms == UNKNOWN ? worst->ms : later_of(worst->ms, ms);
+    worst->ms = ms == UNKNOWN ? worst->ms : larger(worst->ms, ms);
 }
 
 /* Returns the time from which the state's record of the service's outages is complete. Returns 0 if
@@ -131,7 +127,7 @@ static void note_worst(struct worst *worst, uint64_t ms) {
 static uint64_t ledger_start_wall_ms(const struct state *state, uint32_t service) {
     uint64_t ms = state->services[service].watched_wall_ms;
     if (ms != 0 && state->outage_count > OUTAGE_MAX) {
-        ms = later_of(ms, state->outages[state->outage_count % OUTAGE_MAX].ended_wall_ms);
+        ms = larger(ms, state->outages[state->outage_count % OUTAGE_MAX].ended_wall_ms);
     }
     return ms;
 }
@@ -145,7 +141,7 @@ static void add_outage(const struct facts *facts, const struct outage_record *ou
     uint64_t end_ms = outage_end_ms(facts, outage);
     uint64_t lasted_ms = elapsed_ms(outage->began_wall_ms, end_ms);
     figures->count++;
-    figures->down_ms += elapsed_ms(later_of(outage->began_wall_ms, figures->from_ms), end_ms);
+    figures->down_ms += elapsed_ms(larger(outage->began_wall_ms, figures->from_ms), end_ms);
     note_worst(&figures->rto, lasted_ms + outage->ttl_ms);
     if (outage->ended_wall_ms != 0 && !outage->was_released) {
         figures->repair_count++;
@@ -232,8 +228,7 @@ static void fill_runs(const struct state *state, uint32_t service, uint64_t want
      * backups and drills. If the buffer has wrapped around, some entries of its oldest day may be
      * overwritten, so leave that day out. */
     if (state->run_day_count > RUN_DAY_MAX) {
-        first_day =
-            later_of(first_day, state->run_days[state->run_day_count % RUN_DAY_MAX].day + 1);
+        first_day = larger(first_day, state->run_days[state->run_day_count % RUN_DAY_MAX].day + 1);
     }
     for (uint64_t i = 0; i < state->run_day_count && i < RUN_DAY_MAX; i++) {
         const struct run_day *day = &state->run_days[i];
@@ -242,7 +237,7 @@ static void fill_runs(const struct state *state, uint32_t service, uint64_t want
             add_tally(&drills, &day->drills);
         }
     }
-    uint64_t from_ms = later_of(first_day * DAY_MS, s->watched_wall_ms);
+    uint64_t from_ms = larger(first_day * DAY_MS, s->watched_wall_ms);
     document_set(row, "runs_from_at", s->watched_wall_ms == 0 ? NULL : document_time(from_ms));
     document_set(row, "backups", tally_object(&backups));
     document_set(row, "drills", tally_object(&drills));
@@ -258,8 +253,8 @@ static json_t *figures_row(const struct facts *facts, uint32_t service, uint64_t
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     uint64_t ledger_start_ms = ledger_start_wall_ms(state, service);
-    struct figures figures = {
-        .from_ms = ledger_start_ms == 0 ? UNKNOWN : later_of(ledger_start_ms, wanted_ms)};
+    struct figures figures = {.from_ms = ledger_start_ms == 0 ? UNKNOWN
+                                                              : larger(ledger_start_ms, wanted_ms)};
     const struct outage_record *outage;
     for (uint64_t n = 0; (outage = outage_at(state, n)) != NULL; n++) {
         if (text_equal(outage->service, spec->name) && !is_false_alarm(outage) &&
@@ -288,7 +283,7 @@ static bool is_asked_for(const char *wanted, const char *service) {
 
 json_t *document_report_since(const struct facts *facts, const char *service, uint64_t since_ms) {
     const struct state *state = facts->state;
-    uint64_t wanted_ms = since_ms == 0 ? 0 : later_of(1, elapsed_ms(since_ms, facts->wall_ms));
+    uint64_t wanted_ms = since_ms == 0 ? 0 : larger(1, elapsed_ms(since_ms, facts->wall_ms));
     json_t *services = json_array();
     json_t *outages = json_array();
     json_t *backups = json_array();
@@ -374,14 +369,14 @@ json_t *document_post_mortem(const struct facts *facts, uint32_t service, const 
     uint64_t to_ms = move->wall_ms + move->took_ms;
     if (outage != NULL) {
         from_ms = outage->began_wall_ms < from_ms ? outage->began_wall_ms : from_ms;
-        to_ms = later_of(to_ms, outage_end_ms(facts, outage));
+        to_ms = larger(to_ms, outage_end_ms(facts, outage));
     }
     uint64_t mended_epoch = outage == NULL ? 0 : outage->mended_epoch;
     const struct move *mend =
         mended_epoch == 0 ? NULL : past_find_move(facts->state, move->service, mended_epoch);
     if (mend != NULL) {
         /* A repair is proved done only after name servers have shown its records. */
-        to_ms = later_of(to_ms, mend->wall_ms + mend->took_ms);
+        to_ms = larger(to_ms, mend->wall_ms + mend->took_ms);
     }
     json_t *document = json_object();
     document_set(document, "move", history_row(facts, move->service, move->epoch));

@@ -31,10 +31,6 @@ struct clues {
     } at[CLUE_MAX];
 };
 
-static uint32_t region_bit(uint32_t region) {
-    return region < REGION_MAX ? UINT32_C(1) << region : 0;
-}
-
 static void add_clue(struct clues *clues, const struct clue *clue, const char *name,
                      const char *zone) {
     assert(clues->count < CLUE_MAX);

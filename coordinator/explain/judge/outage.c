@@ -70,7 +70,7 @@ static void gather_opinions(const struct facts *facts, uint32_t service, uint32_
     *ret = (struct outage){.service = service, .region = region, .is_alone = node_is_alone(facts)};
     votes_count(facts->state, service, region, &ret->votes);
     enum opinion_value verdict = votes_verdict(&ret->votes);
-    if (verdict == OPINION_UP || verdict == OPINION_DEGRADED) {
+    if (opinion_value_is_alive(verdict)) {
         ret->is_alone = ret->is_alone || own_opinion_is_uncommitted(facts, service, region);
     }
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
@@ -80,7 +80,7 @@ static void gather_opinions(const struct facts *facts, uint32_t service, uint32_
                                    : ret->is_alone ? OPINION_UNKNOWN
                                                    : committed;
         ret->down_nodes |= (uint32_t)(value == OPINION_DOWN) << n;
-        ret->up_nodes |= (uint32_t)(value == OPINION_UP || value == OPINION_DEGRADED) << n;
+        ret->up_nodes |= (uint32_t)opinion_value_is_alive(value) << n;
     }
 }
 

@@ -51,10 +51,6 @@ static const struct {
     [PART_BALANCERS] = {"balancers", "load balancers to follow"},
 };
 
-static uint64_t larger(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
-
 /* Returns the remaining time of a part of a move, such as the promotion, that should take
  * `expected_ms`, and has taken `spent_ms` so far. The result is at least 1, because the part hasn't
  * ended. It is PROMISE_UNKNOWN if the expected time is unknown, or has been exceeded by more than

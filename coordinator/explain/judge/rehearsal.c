@@ -13,10 +13,6 @@
 #include "explain/replica_set.h"
 #include "explain/words.h"
 
-static bool has_bit(uint32_t bits, uint32_t index) {
-    return (bits >> index & 1) != 0;
-}
-
 static uint32_t count_bits(uint32_t bits) {
     return (uint32_t)__builtin_popcount(bits);
 }

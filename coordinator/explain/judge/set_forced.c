@@ -12,10 +12,6 @@
 #include "explain/preview.h"
 #include "explain/words.h"
 
-static bool has_bit(uint32_t bits, uint32_t index) {
-    return (bits >> index & 1) != 0;
-}
-
 void document_loss_line(const struct mongo_view *view, const struct mongo_verdict *verdict,
                         struct buffer *line) {
     const struct mongo_facts *facts = &view->facts;

@@ -26,10 +26,6 @@ static json_t *value_with_end(const struct facts *facts, const char *value, uint
     return document_format("%s, until %s", value, CLOCK_OR_DATE_OF(facts, end_ms));
 }
 
-static bool is_alive(enum opinion_value value) {
-    return value == OPINION_UP || value == OPINION_DEGRADED;
-}
-
 /* Appends why a node's opinion isn't "up". A check whose last probe has succeeded is no cause by
  * itself: the node is then cut off, or needs more probes. */
 static void append_cause(const struct report *report, const struct report_opinion *opinion,
@@ -53,7 +49,7 @@ static void append_dissent(const struct ready *ready, uint32_t region, bool must
     const struct state *state = ready->facts->state;
     for (uint32_t n = 0; n < state->node_count; n++) {
         enum opinion_value value = state->services[ready->service].opinions[region][n].value;
-        if ((ready->rehearsal->heard >> n & 1) == 0 || is_alive(value) ||
+        if ((ready->rehearsal->heard >> n & 1) == 0 || opinion_value_is_alive(value) ||
             (value == OPINION_DOWN && !must_be_alive)) {
             continue;
         }

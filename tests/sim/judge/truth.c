@@ -2,16 +2,13 @@
 
 #include <stdlib.h>
 
+#include "base/number.h"
 #include "set/set.h"
 #include "world.h"
 
 #define CLOCK_WRONG_MS 1000
 #define REPORTS_US (3 * SIM_SECOND) /* a report, and a TICK */
 #define COMMITS 10                  /* that stand between a probe and what follows from it */
-
-static uint64_t larger(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
-}
 
 const char *truth_lack_text(enum truth_lack lack) {
     static const char *const texts[] = {

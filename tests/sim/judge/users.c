@@ -2,6 +2,7 @@
  * where Noctua may help by itself, it does. Rule 3: no store is wrong in silence. */
 #include "users.h"
 
+#include "base/number.h"
 #include "base/text.h"
 #include "core/debts.h"
 #include "outside/target.h"
@@ -24,10 +25,6 @@
 
 static uint64_t smaller(uint64_t a, uint64_t b) {
     return a < b ? a : b;
-}
-
-static uint64_t larger(uint64_t a, uint64_t b) {
-    return a > b ? a : b;
 }
 
 /* A look at one service. */

@@ -242,6 +242,9 @@ uint16_t spec_zone_server(const struct spec_zone *zone, char ret_host[URL_SIZE])
 /* Returns the index of the service's zone with this id or name, or NONE_INDEX. */
 uint32_t spec_find_zone(const struct spec_service *service, const char *id);
 
+/* Whether the record is of a type that directs users to the service, which is any type but TXT. */
+bool spec_record_directs_users(const struct spec_record *record);
+
 /* Returns how long resolvers may cache an answer about the service, or 0 if it has no records. */
 uint64_t spec_longest_ttl_ms(const struct spec_service *service);
 

@@ -27,6 +27,10 @@ enum opinion_value {
     OPINION_VALUE_COUNT
 };
 
+static inline bool opinion_value_is_alive(enum opinion_value value) {
+    return value == OPINION_UP || value == OPINION_DEGRADED;
+}
+
 /* How large a region's share of failed probes is (core/errors.h). */
 enum opinion_errors {
     ERRORS_FEW,
@@ -525,6 +529,11 @@ static inline bool service_is_managed(const struct service *service) {
  * home, or the latch's own region. */
 static inline bool service_latch_moves_users(const struct service *service) {
     return service->armed && !service->execution.is_beyond_latch;
+}
+
+/* Returns the region's bit in a mask of regions, or 0 for NONE_INDEX. */
+static inline uint32_t region_bit(uint32_t region) {
+    return region < REGION_MAX ? UINT32_C(1) << region : 0;
 }
 
 const char *event_kind_text(enum event_kind kind);

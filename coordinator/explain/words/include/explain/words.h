@@ -9,6 +9,7 @@
 #include "base/advice.h"
 #include "base/buffer.h"
 #include "base/clock.h"
+#include "base/number.h"
 #include "explain/facts.h"
 
 /* document_set stores `value` in an object, and document_append adds it to an array. Both take over
@@ -52,11 +53,6 @@ const char *document_region_name(const struct state *state, uint32_t region);
 /* Writes the names of the nodes in the bit mask `nodes`, as in "n2, n3". Returns `text`. */
 #define NODE_LIST_SIZE ((size_t)NODE_MAX * (NAME_SIZE + 2))
 char *document_list_nodes(const struct state *state, uint32_t nodes, char text[NODE_LIST_SIZE]);
-
-/* Returns to_ms - from_ms, or 0 if that would be negative, as when two clocks disagree. */
-static inline uint64_t elapsed_ms(uint64_t from_ms, uint64_t to_ms) {
-    return to_ms > from_ms ? to_ms - from_ms : 0;
-}
 
 /* Returns whether an event happened less than `within_ms` ago. `wall_ms` is the event's time by the
  * clock of the node that was the leader then. If that time is far in the future by this node's
