@@ -65,8 +65,8 @@ static void begin_message(const struct subject *subject, enum message_kind kind,
     (void)TEXT_COPY(ret->cluster, state->cluster);
     (void)TEXT_COPY(ret->service, service->name);
     if (is_move) {
-        (void)TEXT_COPY(ret->from, document_region_name(state, service->execution.from));
-        (void)TEXT_COPY(ret->to, document_region_name(state, service->execution.to));
+        (void)TEXT_COPY(ret->from, region_name(state, service->execution.from));
+        (void)TEXT_COPY(ret->to, region_name(state, service->execution.to));
     }
     (void)snprintf(ret->title, sizeof ret->title, "%s: %s", service->name, titles[ret->occasion]);
 }
@@ -82,7 +82,7 @@ static const char *write_interval(uint64_t every_ms, char text[TEXT_DURATION_SIZ
 
 static void write_text(const struct subject *subject, const char *text, const struct words *words,
                        struct message *message) {
-    const char *region = document_region_name(subject->state, service_of(subject)->active);
+    const char *region = region_name(subject->state, service_of(subject)->active);
     char every[TEXT_DURATION_SIZE];
     const struct notify_values values = {
         .service = message->service,
@@ -107,7 +107,7 @@ static void write_text(const struct subject *subject, const char *text, const st
 
 static void describe_progress(const struct state *state, const struct execution *execution,
                               char status[REASON_SIZE]) {
-    const char *to = document_region_name(state, execution->to);
+    const char *to = region_name(state, execution->to);
     uint32_t done = 0;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         done += execution->steps[i].phase == STEP_DONE;
@@ -120,10 +120,9 @@ static void describe_progress(const struct state *state, const struct execution 
         (void)snprintf(status, REASON_SIZE, "it runs in %s", to);
     } else if (execution->result == RESULT_HALF_MOVED) {
         (void)snprintf(status, REASON_SIZE, "a part of it is still in %s",
-                       document_region_name(state, execution->from));
+                       region_name(state, execution->from));
     } else if (execution->withdrawn) {
-        (void)snprintf(status, REASON_SIZE, "it stays in %s",
-                       document_region_name(state, execution->from));
+        (void)snprintf(status, REASON_SIZE, "it stays in %s", region_name(state, execution->from));
     } else {
         (void)text_copy(status, REASON_SIZE,
                         execution->result == RESULT_CANCELLED ? "it was cancelled"

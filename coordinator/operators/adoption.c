@@ -70,7 +70,7 @@ bool adoption_take_region(struct operator_request *request, const struct facts *
     if (is_named && !overrules && (verdict.fitting >> *to & 1) == 0) {
         (void)TEXT_APPEND(verdict.why,
                           "it doesn't run in %s, and an adoption moves nothing. Before you move it",
-                          document_region_name(facts->state, *to));
+                          region_name(facts->state, *to));
         (void)TEXT_COPY(verdict.command,
                         ADVICE_ROW(move->takes_back ? advice_take_back : advice_adopt, s->name));
         return refuse(request, s->name, &verdict);
@@ -102,7 +102,7 @@ static void describe_plan(const struct facts *facts, uint32_t service,
         set_state(row, "skipped", verdict.why, verdict.command);
         return;
     }
-    const char *to = document_region_name(facts->state, verdict.region);
+    const char *to = region_name(facts->state, verdict.region);
     enum core_error error =
         preview_move(facts, service, EXECUTION_ADOPT, verdict.region, 0, &preview);
     if (error != CORE_OK) {

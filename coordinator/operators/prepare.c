@@ -14,7 +14,7 @@ static bool may_be_prepared(struct operator_request *request, const struct facts
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
-    const char *home = document_region_name(state, spec->home);
+    const char *home = region_name(state, spec->home);
     if (!spec_has_latch(spec)) {
         request_fail(
             request, EXIT_CODE_REFUSED, "NOT_FOUND",

@@ -103,15 +103,14 @@ static void say_moved(const struct facts *facts, uint32_t service, uint64_t inde
                    execution->epoch, ADVICE(dns_prepare, name));
     } else if (execution->kind == EXECUTION_STANDBY) {
         answer_say(answer, "epoch %" PRIu64 " lowers the copies in %s; %s stays active: %s",
-                   execution->epoch, document_region_name(state, execution->to),
-                   document_region_name(state, execution->from), ADVICE(capacity, name));
+                   execution->epoch, region_name(state, execution->to),
+                   region_name(state, execution->from), ADVICE(capacity, name));
     } else if (execution_is_open(execution)) {
         answer_say(answer, "epoch %" PRIu64 " to %s is under way: %s", execution->epoch,
-                   document_region_name(state, execution->to), ADVICE(watch, name));
+                   region_name(state, execution->to), ADVICE(watch, name));
     } else {
         answer_say(answer, "epoch %" PRIu64 " to %s: %s", execution->epoch,
-                   document_region_name(state, execution->to),
-                   execution_result_text(execution->result));
+                   region_name(state, execution->to), execution_result_text(execution->result));
     }
     say_unprepared(state, service, answer);
 }
@@ -146,8 +145,7 @@ static void say_still_down(const struct facts *facts, uint32_t service, struct a
     const struct suspect *suspect = &state->services[service].suspect;
     char since[DURATION_TEXT_SIZE];
     uint64_t for_ms = elapsed_ms(suspect->since_wall_ms, facts->wall_ms);
-    (void)TEXT_APPEND(answer->message, " %s still down (%s).",
-                      document_region_name(state, suspect->region),
+    (void)TEXT_APPEND(answer->message, " %s still down (%s).", region_name(state, suspect->region),
                       document_duration(for_ms, since));
 }
 
@@ -292,7 +290,7 @@ static bool say_turn_approved(const struct facts *facts, uint32_t service, struc
     bool undoes = to == course_users_region(s);
     answer_say(answer, "approved: Noctua %s the move of %s%s to %s. %s",
                undoes ? "undoes" : "redirects", s->name, undoes ? ", back" : "",
-               document_region_name(facts->state, to), ADVICE(watch, s->name));
+               region_name(facts->state, to), ADVICE(watch, s->name));
     return true;
 }
 
@@ -300,7 +298,7 @@ static bool say_turn_approved(const struct facts *facts, uint32_t service, struc
  * blocks the move. */
 static void say_approved(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct service *s = &facts->state->services[service];
-    const char *to = document_region_name(facts->state, s->suspect.approved_to);
+    const char *to = region_name(facts->state, s->suspect.approved_to);
     struct outage outage;
     char why[CONCERN_TEXT_SIZE] = "";
     char command[CONCERN_TEXT_SIZE];
@@ -333,7 +331,7 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
             answer_say(answer,
                        "rejected: the move of %s keeps waiting for %s. Noctua decides anew if the "
                        "trouble there changes, or if the users' region dies.",
-                       s->name, document_region_name(state, s->execution.to));
+                       s->name, region_name(state, s->execution.to));
             break;
         }
         answer_say(answer, "rejected: %s won't fail over by itself %s. Nothing was sent.", s->name,

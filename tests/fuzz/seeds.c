@@ -339,7 +339,7 @@ static void write_answers(void) {
 }
 
 static char service_name[] = "nocturnal";
-static char region_name[] = "us-east-1";
+static char first_region[] = "us-east-1";
 static char typed_reason[] = "bad deploy";
 
 static void write_queries(enum midlife in) {
@@ -379,13 +379,13 @@ static void write_acts(enum midlife in) {
     Noctua__OverrideRequest override = NOCTUA__OVERRIDE_REQUEST__INIT;
     Noctua__ChoiceRequest choice = NOCTUA__CHOICE_REQUEST__INIT;
     move.service = override.service = choice.service = service_name;
-    move.to = override.region = choice.to = region_name;
+    move.to = override.region = choice.to = first_region;
     move.reason = override.reason = choice.reason = typed_reason;
     request.body_case = NOCTUA__REQUEST__BODY_MOVE;
     request.move = &move;
     for (unsigned i = 0; i < 12; i++) {
         static char host[] = "e2:27017", other[] = "us-west-2";
-        char *dead[] = {in == MIDLIFE_SET_LOST ? other : region_name, host};
+        char *dead[] = {in == MIDLIFE_SET_LOST ? other : first_region, host};
         move.kind = (Noctua__MoveRequest__Kind)(i / 2);
         move.dry_run = i % 2 == 1;
         move.n_dead = i >= 2 ? 0 : in == MIDLIFE_SET_LOST ? 1 : ARRAY_LENGTH(dead);

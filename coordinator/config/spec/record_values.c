@@ -19,7 +19,7 @@ struct judged {
     struct name_findings *findings;
 };
 
-static const char *region_name(const struct judged *judged, uint32_t region) {
+static const char *name_of_region(const struct judged *judged, uint32_t region) {
     return judged->spec->regions[region].name;
 }
 
@@ -88,7 +88,7 @@ static void judge_zone_id(const struct judged *judged, uint32_t region) {
         name_findings_add(judged->findings, NAME_REFUSED,
                           "%.60s: Route 53 would refuse the alias for %s, because %.80s isn't in "
                           "zone %s: %s%s",
-                          judged->record->name, region_name(judged, region), value->text,
+                          judged->record->name, name_of_region(judged, region), value->text,
                           value->zone_id, why, expected == NULL ? "" : expected);
     }
 }
@@ -122,12 +122,12 @@ static void judge_target(const struct judged *judged, uint32_t region) {
         name_findings_add(judged->findings, NAME_LEADS_NOWHERE,
                           "%.80s leads nowhere in %s, because %s is taken for a DNS name; write "
                           "`type: A` and `values`",
-                          record->name, region_name(judged, region), target);
+                          record->name, name_of_region(judged, region), target);
     } else if (is_loop(judged, region)) {
         name_findings_add(judged->findings, NAME_REFUSED,
                           "%.80s leads back to itself in %s, so it can't take users there; "
                           "write a name that belongs to that region alone",
-                          record->name, region_name(judged, region));
+                          record->name, name_of_region(judged, region));
     } else if (record->kind == RECORD_ALIAS) {
         judge_zone_id(judged, region);
     }
@@ -152,7 +152,7 @@ static void judge_move(const struct judged *judged, uint32_t to) {
     if (before[0] != '\0' && name_values_are_same(before, after)) {
         name_findings_add(judged->findings, NAME_NO_EFFECT,
                           "%.80s is the same for %s and %s: a move between them changes nothing",
-                          record->name, region_name(judged, home), region_name(judged, to));
+                          record->name, name_of_region(judged, home), name_of_region(judged, to));
         return;
     }
     enum alias_target_kind kind = alias_target_kind(before);

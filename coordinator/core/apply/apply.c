@@ -128,10 +128,6 @@ uint64_t value_at_rank(const uint64_t *values, uint32_t count, uint32_t rank) {
     return sorted[rank];
 }
 
-const char *region_name(const struct state *state, uint32_t region) {
-    return region < state->spec.region_count ? state->spec.regions[region].name : "";
-}
-
 static const struct {
     enum core_error (*apply)(struct apply *a);
     enum role least_role;

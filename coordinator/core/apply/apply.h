@@ -323,9 +323,6 @@ void array_remove(void *array, size_t element_size, uint32_t *count, uint32_t in
  * There are at most NODE_MAX values, one for each node. */
 uint64_t value_at_rank(const uint64_t *values, uint32_t count, uint32_t rank);
 
-/* Returns "" if `region` is out of range, for example NONE_INDEX. */
-const char *region_name(const struct state *state, uint32_t region);
-
 /* A placeholder for a service's last_move_end_ms, used at feature level 1 only. It means that a
  * person's move has ended, but its time is unknown because no TICK entry was committed during the
  * move. The next TICK replaces the placeholder with its own time. Until then, the cooldown blocks

@@ -158,7 +158,7 @@ static void render_lags(const struct facts *facts, uint32_t s, struct buffer *ou
                                  "noctua_mongo_lag_seconds{service=\"%s\",member=\"%" PRIu32
                                  "\",region=\"%s\"} ",
                                  facts->state->services[s].name, member->id,
-                                 document_region_name(facts->state, member->region));
+                                 region_name(facts->state, member->region));
             metrics_end_sample(out, lag_ms);
         }
     }

@@ -27,7 +27,7 @@ static bool looks_lowered(const struct facts *facts, uint32_t service, uint32_t 
 static void say_still_raised(const struct facts *facts, uint32_t service, uint32_t region,
                              struct concern *concern) {
     const char *name = facts->state->services[service].name;
-    const char *standby = document_region_name(facts->state, region);
+    const char *standby = region_name(facts->state, region);
     bool is_low = looks_lowered(facts, service, region);
     struct move_preview lowering;
     concern_say(concern->text,
@@ -60,7 +60,7 @@ static void say_rising(const struct facts *facts, uint32_t service, uint32_t reg
                        struct concern *concern) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     concern_say(concern->text, "%s is being scaled up ahead of a failover",
-                document_region_name(facts->state, region));
+                region_name(facts->state, region));
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         struct copies_facts copies = facts_read_copies(facts, service, c, region);
         if (copies.read_ms != 0 && copies.words[0] != '\0') {

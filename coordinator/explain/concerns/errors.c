@@ -77,11 +77,11 @@ static void say_why_no_standby_helps(const struct facts *facts, uint32_t service
         if (capacity_is_cold(state, service, r) && state->time_ms < retry_ms) {
             concern_say(concern->text,
                         "%s failed to start, so errors don't raise it again before %s",
-                        document_region_name(state, r), CLOCK_OR_DATE_OF(facts, retry_ms));
+                        region_name(state, r), CLOCK_OR_DATE_OF(facts, retry_ms));
         } else if (votes_say_alive(state, service, r)) {
             document_say_errors(facts, service, r, concern->text);
         } else {
-            concern_say(concern->text, "too few regions see %s up", document_region_name(state, r));
+            concern_say(concern->text, "too few regions see %s up", region_name(state, r));
         }
     }
 }
@@ -110,7 +110,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
     if (to == NONE_INDEX) {
         say_why_no_standby_helps(facts, service, concern);
     } else {
-        const char *name = document_region_name(state, to);
+        const char *name = region_name(state, to);
         concern_say(concern->text, "; %s is %s", name,
                     !capacity_is_cold(state, service, to) ? "clearly better"
                     : outage_standby_is_silent(facts, service, to)

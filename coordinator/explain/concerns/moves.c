@@ -187,7 +187,7 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
 
 static void say_moving(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
-    const char *to = document_region_name(facts->state, s->execution.to);
+    const char *to = region_name(facts->state, s->execution.to);
     char words[CONCERN_TEXT_SIZE] = "";
     struct course course;
     if (s->execution.phase == EXECUTION_CANCELLING) {
@@ -195,7 +195,7 @@ static void say_moving(const struct facts *facts, uint32_t service, struct conce
         return;
     }
     concern_say(words, "%s is moving from %s to %s", s->name,
-                document_region_name(facts->state, s->execution.from), to);
+                region_name(facts->state, s->execution.from), to);
     struct promise promise;
     bool has_promise = promise_of_move(facts, service, &promise);
     if (has_promise) {
@@ -222,8 +222,8 @@ static void say_moving(const struct facts *facts, uint32_t service, struct conce
 bool concern_moving(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
-    const char *from = document_region_name(facts->state, execution->from);
-    const char *to = document_region_name(facts->state, execution->to);
+    const char *from = region_name(facts->state, execution->from);
+    const char *to = region_name(facts->state, execution->to);
     bool just_ended = execution->phase == EXECUTION_ENDED && execution->begun_index != 0 &&
                       is_recent(facts, execution->end_wall_ms, MOVE_TOLD_AT_LEAST_MS);
     if (!execution_kind_moves(execution->kind) || !(execution_is_open(execution) || just_ended)) {

@@ -86,7 +86,7 @@ static void begin_outage_texts(const struct facts *facts, const struct outage *o
      * records by hand. */
     if (users != outage->region && (execution_is_moving(&s->execution) || s->half_moved)) {
         concern_say(concern->sentence, ", and users are still in %s",
-                    document_region_name(facts->state, users));
+                    region_name(facts->state, users));
     }
 }
 
@@ -193,8 +193,7 @@ static void say_what_comes_next(const struct facts *facts, const struct outage *
         concern_offer(concern, "To stop it", ADVICE(veto, name));
         concern->announces = true;
     } else {
-        concern_advise(concern,
-                       ADVICE(approve, name, document_region_name(facts->state, countdown->to)));
+        concern_advise(concern, ADVICE(approve, name, region_name(facts->state, countdown->to)));
         concern_say(concern->sentence, ". %s moves when you approve, and then serves all users in ",
                     name);
         promise.ms[PART_APPROVAL] = 0;

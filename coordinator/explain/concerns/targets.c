@@ -160,7 +160,7 @@ bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
         answers.may_be_cached ? spec_longest_ttl_ms(&facts->state->spec.services[service]) : 0;
     concern->page_after_ms = ANSWERS_PAGE_AFTER_MS + (uint32_t)cached_ms;
     concern_say(concern->text, "%s, but %s is active. %s", answers.words,
-                document_region_name(facts->state, s->active),
+                region_name(facts->state, s->active),
                 answers.may_lag ? "Check that this name server gets the zone from the primary"
                 : check != NULL ? check->words
                                 : "Look at the record's health check and EvaluateTargetHealth");
@@ -248,12 +248,12 @@ bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
     }
     concern->page_after_ms = facts->page_after.primary_elsewhere_ms;
     concern_say(concern->text, "the primary is %s, but %s serves", primary->host,
-                document_region_name(state, s->active));
+                region_name(state, s->active));
     bool can_follow =
         concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, primary->region);
-    concern_advise(concern, can_follow ? ADVICE(switchover, s->name,
-                                                document_region_name(state, primary->region))
-                                       : ADVICE(status, s->name));
+    concern_advise(concern, can_follow
+                                ? ADVICE(switchover, s->name, region_name(state, primary->region))
+                                : ADVICE(status, s->name));
     return true;
 }
 
@@ -274,8 +274,7 @@ bool concern_unwatched(const struct facts *facts, uint32_t service, struct conce
     }
     const struct report_opinion *worst = facts_worst_opinion(facts, service, s->active);
     concern->page_after_ms = UNWATCHED_PAGE_AFTER_MS;
-    concern_say(concern->text, "no node can tell whether %s is up",
-                document_region_name(state, s->active));
+    concern_say(concern->text, "no node can tell whether %s is up", region_name(state, s->active));
     if (worst != NULL) {
         concern_say(concern->text, " (check %s: %s)", worst->worst_check, worst->worst_code);
     }

@@ -50,7 +50,7 @@ static void describe_wait(const struct facts *facts, uint32_t service, const str
                           struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
-    const char *to = document_region_name(facts->state, execution->to);
+    const char *to = region_name(facts->state, execution->to);
     const char *back = execution->turn == TURN_UNDO ? "back " : "";
     char words[CONCERN_TEXT_SIZE] = "";
     course_say(course, words);
@@ -183,7 +183,7 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
             ending.move->epoch + (kind != ENDING_ENDED); /* with its replacement */
         if (has_ended && s->execution.epoch > last_epoch) {
             concern_say(concern->text, ". Later, epoch %" PRIu64 " to %s has ended (%s)",
-                        s->execution.epoch, document_region_name(state, s->execution.to),
+                        s->execution.epoch, region_name(state, s->execution.to),
                         execution_result_text(s->execution.result));
         }
         concern_say(concern->text, ". ");
@@ -225,8 +225,7 @@ static void advise_move_to_active(const struct facts *facts, uint32_t service,
                                   struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     if (concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, s->active)) {
-        concern_advise(concern,
-                       ADVICE(switchover, s->name, document_region_name(facts->state, s->active)));
+        concern_advise(concern, ADVICE(switchover, s->name, region_name(facts->state, s->active)));
     } else if (!outage_find_failover(facts, service, s->active, concern->command)) {
         concern_advise(concern, ADVICE(explain, s->name));
     }
@@ -280,14 +279,14 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
         (concern->hidden && !has_unfinished_run(state, service))) {
         return false;
     }
-    const char *other = document_region_name(state, stray);
-    const char *active = document_region_name(state, s->active);
+    const char *other = region_name(state, stray);
+    const char *active = region_name(state, s->active);
     if (may_run && !is_stuck) {
         /* Name no region, because the move's own run makes its destination writable. */
         concern_say(concern->text,
                     "before_switch may have left the store writable in two regions. A move to %s "
                     "has not ended",
-                    document_region_name(state, s->execution.to));
+                    region_name(state, s->execution.to));
     } else {
         concern_say(
             concern->text,

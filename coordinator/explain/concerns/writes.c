@@ -73,7 +73,7 @@ static void advise_failover(const struct facts *facts, uint32_t service, uint32_
         !spec_promotes(&facts->state->spec.services[service].mongo)) {
         return;
     }
-    const char *region = document_region_name(facts->state, to);
+    const char *region = region_name(facts->state, to);
     /* Don't advise a switchover: it would wait for the primary to step down, which this primary may
      * be unable to do. */
     if (concern_move_would_pass(facts, service, EXECUTION_FAILOVER, to)) {
@@ -131,16 +131,16 @@ bool concern_apart(const struct facts *facts, uint32_t service, struct concern *
         const struct service *steering = &state->services[i];
         if (steering->active != s->active && is_at_rest(steering) &&
             set_has_companion(state, i, service)) {
-            const char *there = document_region_name(state, steering->active);
+            const char *there = region_name(state, steering->active);
             concern_say(concern->text, "it is in %s, but %s and the primary are in %s",
-                        document_region_name(state, s->active), steering->name, there);
+                        region_name(state, s->active), steering->name, there);
             bool can_follow =
                 concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, steering->active);
             bool can_return =
                 !can_follow && concern_move_would_pass(facts, i, EXECUTION_SWITCHOVER, s->active);
             concern_advise(concern, can_follow   ? ADVICE(switchover, s->name, there)
                                     : can_return ? ADVICE(switchover, steering->name,
-                                                          document_region_name(state, s->active))
+                                                          region_name(state, s->active))
                                                  : ADVICE(status, s->name));
             return true;
         }

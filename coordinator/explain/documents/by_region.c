@@ -89,7 +89,7 @@ static json_t *find_approvals(const struct facts *facts, struct approvals *ret) 
         ret->region[s] = r;
         assert(r < REGION_MAX);
         if (ret->rows[r] == NULL) {
-            const char *name = document_region_name(state, r);
+            const char *name = region_name(state, r);
             json_t *region = json_pack("{s:s, s:s, s:[]}", "region", name, "command",
                                        ADVICE(approve_from, name), "services");
             ret->rows[r] = json_object_get(region, "services");
@@ -202,7 +202,7 @@ static json_t *command_for_all(const struct facts *facts, const struct approvals
                                const json_t *status, const json_t *concern) {
     uint32_t region = approved_with(facts, approvals, concern);
     if (region != NONE_INDEX && json_array_size(approvals->rows[region]) > 1) {
-        return document_text(ADVICE(approve_from, document_region_name(facts->state, region)));
+        return document_text(ADVICE(approve_from, region_name(facts->state, region)));
     }
     bool can_be_stopped =
         text_equal(json_member_text(concern, "alarm"), alarm_word(ALARM_SUSPECT)) &&
@@ -413,7 +413,7 @@ static void say_region(const struct facts *facts, const struct tally *tally, uin
     if (outage_judge(facts, first, &outage) && outage.region == region) {
         outage_say_down(facts, &outage, state);
     } else {
-        (void)snprintf(state, sizeof state, "%s%s", document_region_name(facts->state, region),
+        (void)snprintf(state, sizeof state, "%s%s", region_name(facts->state, region),
                        outage_looks_down(facts, first, region) ? " is down" : "");
     }
     (void)text_append(text, SUMMARY_SIZE, "%s%s: ", text[0] == '\0' ? "" : " ", state);
@@ -443,7 +443,7 @@ static void choose_command(const struct state *state, const struct tally *tally,
     uint32_t most = 0;
     for (uint32_t i = 0; i < tally->region_count; i++) {
         const struct some *fates = tally->by_fate[tally->regions[i]];
-        const char *region = document_region_name(state, tally->regions[i]);
+        const char *region = region_name(state, tally->regions[i]);
         if (fates[WAITS].count > most) {
             most = fates[WAITS].count;
             (void)snprintf(purpose, CONCERN_TEXT_SIZE, "To approve%s%s",

@@ -88,7 +88,7 @@ static bool remark_on_unwell_region(const struct subject *subject, struct concer
         if (spec_may_serve(&state->spec, subject->service, r) &&
             outage_looks_down(subject->facts, subject->service, r)) {
             concern_say(calm->sentence, "%s serves from %s, but its standby %s is down", name,
-                        subject->active, document_region_name(state, r));
+                        subject->active, region_name(state, r));
         }
     }
     if (calm->sentence[0] == '\0') {
@@ -122,8 +122,7 @@ static bool find_remark(const struct facts *facts, const json_t *rows, struct co
     for (size_t i = 0; i < ARRAY_LENGTH(remarks); i++) {
         for (uint32_t service = 0; service < state->spec.service_count; service++) {
             const struct service *s = &state->services[service];
-            const struct subject subject = {facts, service, s,
-                                            document_region_name(state, s->active),
+            const struct subject subject = {facts, service, s, region_name(state, s->active),
                                             json_array_get(rows, service)};
             if (remarks[i](&subject, calm)) {
                 return true;
@@ -161,7 +160,7 @@ bool document_say_calm(const struct facts *facts, const json_t *rows, struct con
                     facts->node);
     } else if (total == 1) {
         concern_say(calm->sentence, "All is well: %s serves from %s.", state->services[0].name,
-                    document_region_name(state, state->services[0].active));
+                    region_name(state, state->services[0].active));
     } else {
         concern_say(calm->sentence, "All is well with all %" PRIu32 " services.", total);
     }

@@ -155,18 +155,18 @@ static json_t *open_headline(const struct story *story) {
         const struct step *step = &execution->steps[i];
         if (!step_is_ended(step->phase)) {
             return document_format("%s: epoch %" PRIu64 " to %s, %s is %s", word, execution->epoch,
-                                   document_region_name(state, execution->to), step->name,
+                                   region_name(state, execution->to), step->name,
                                    step_phase_text(step->phase));
         }
     }
     return document_format("%s: epoch %" PRIu64 " to %s", word, execution->epoch,
-                           document_region_name(state, execution->to));
+                           region_name(state, execution->to));
 }
 
 static json_t *ended_headline(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
-    const char *to = document_region_name(state, execution->to);
+    const char *to = region_name(state, execution->to);
     const char *took = DURATION_OF(elapsed_ms(execution->start_wall_ms, execution->end_wall_ms));
     const struct ending ending =
         ending_of_epoch(state, state->services[story->service].name, execution->epoch);
@@ -266,8 +266,7 @@ static json_t *headline(const struct story *story) {
         return document_format("NOT MOVED: the suspicion of %s ended: %s", story->last->region,
                                story->last->detail);
     }
-    return document_format("NOT MOVED: %s is not suspected",
-                           document_region_name(state, s->active));
+    return document_format("NOT MOVED: %s is not suspected", region_name(state, s->active));
 }
 
 /* Noctua may want to undo or redirect the open move, but be blocked by the service's mode, a veto
@@ -462,8 +461,7 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     uint32_t to = story->automatic.to;
     const struct override *maintenance = NULL;
     if (story->is_held && mode != MODE_OBSERVE) {
-        maintenance =
-            state_override(state, OVERRIDE_MAINTENANCE, s->name, document_region_name(state, to));
+        maintenance = state_override(state, OVERRIDE_MAINTENANCE, s->name, region_name(state, to));
         document_offer_end(choices, "if the standby may take the service", maintenance);
     }
     if (maintenance == NULL && is_worth_waiting(story)) {
@@ -484,7 +482,7 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     document_offer_end(choices, lets, pause);
     if (mode == MODE_ADVISE && to != NONE_INDEX && !story->is_held && !s->suspect.approved) {
         document_offer(choices, (story->automatic.failing & ~own) == 0 ? "" : "once the gates pass",
-                       ADVICE(approve, s->name, document_region_name(state, to)));
+                       ADVICE(approve, s->name, region_name(state, to)));
         if (!s->suspect.rejected) {
             document_offer(choices, "", ADVICE(reject, s->name));
         }
@@ -560,7 +558,7 @@ static json_t *choices_of(const struct story *story) {
         /* Noctua never suspects a region in maintenance, so no failover starts until it ends. */
         document_offer_end(choices, "end the maintenance",
                            state_override(state, OVERRIDE_MAINTENANCE, s->name,
-                                          document_region_name(state, story->outage.region)));
+                                          region_name(state, story->outage.region)));
     }
     if (state->halted) {
         document_offer(choices,
@@ -614,7 +612,7 @@ static json_t *evidence_of(const struct story *story) {
         append_evidence(evidence, execution->begun_index, &last);
         return evidence;
     }
-    const char *region = document_region_name(state, s->active);
+    const char *region = region_name(state, s->active);
     uint64_t from = s->suspect.open ? s->suspect.index : UINT64_MAX;
     uint64_t first = state->event_count > EVENT_MAX ? state->event_count - EVENT_MAX + 1 : 1;
     for (uint64_t number = first; number <= state->event_count; number++) {
@@ -665,7 +663,7 @@ static json_t *sent_sentence(const struct story *story) {
     uint32_t raised = s->suspect.open ? s->suspect.raised : s->raised_early;
     if (attempts == 0 && raised != 0 && story->asked == NULL) {
         return document_format("%s was scaled up ahead of a failover; nothing else was sent.",
-                               document_region_name(state, (uint32_t)__builtin_ctz(raised)));
+                               region_name(state, (uint32_t)__builtin_ctz(raised)));
     }
     return attempts == 0 ? document_text("Nothing was sent to any target.")
                          : document_format("%" PRIu32 " request%s sent to targets.", attempts,

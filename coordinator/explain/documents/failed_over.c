@@ -48,7 +48,7 @@ static struct failover find_failover(const struct facts *facts, uint32_t service
     const struct move *move = find_last_move(state, s->name);
     if (move == NULL || move->kind != EXECUTION_FAILOVER || !service_is_managed(s) ||
         (move->result != RESULT_DONE && move->result != RESULT_RELEASED) ||
-        !text_equal(move->to, document_region_name(state, s->active)) ||
+        !text_equal(move->to, region_name(state, s->active)) ||
         ending_of_epoch(state, s->name, move->epoch - 1).kind == ENDING_UNDONE) {
         return (struct failover){0};
     }

@@ -289,8 +289,8 @@ static void append_done_but_open(const struct state *state, const struct history
         }
     }
     (void)TEXT_COPY(move.service, query->service);
-    (void)TEXT_COPY(move.from, document_region_name(state, execution->from));
-    (void)TEXT_COPY(move.to, document_region_name(state, execution->to));
+    (void)TEXT_COPY(move.from, region_name(state, execution->from));
+    (void)TEXT_COPY(move.to, region_name(state, execution->to));
     (void)TEXT_COPY(move.actor, execution->actor);
     (void)TEXT_COPY(move.reason, execution->reason);
     memcpy(move.gates, execution->gates, sizeof move.gates);

@@ -24,7 +24,7 @@
 static json_t *text_before_step(const struct facts *facts, const struct move_preview *preview,
                                 uint32_t i) {
     const struct state *state = facts->state;
-    const char *from = document_region_name(state, preview->from);
+    const char *from = region_name(state, preview->from);
     const struct service *s = &state->services[preview->service];
     uint32_t debt = preview->plan.steps[i].debt;
     uint32_t capacity = preview->plan.steps[i].zone - TARGET_NUMBER_OF_CAPACITY;
@@ -84,9 +84,8 @@ static json_t *text_after_step(const struct facts *facts, const struct move_prev
                    service_incarnation(state, preview->service), preview->epoch, i);
         return document_text(fence);
     }
-    return document_text(preview->kind == EXECUTION_RELEASE
-                             ? "left alone"
-                             : document_region_name(state, preview->to));
+    return document_text(preview->kind == EXECUTION_RELEASE ? "left alone"
+                                                            : region_name(state, preview->to));
 }
 
 static json_t *plan_steps(const struct facts *facts, const struct move_preview *preview) {

@@ -28,7 +28,7 @@ static void offer_ends(const struct facts *facts, const struct move_preview *ask
     } holds[] = {
         {GATE_VETOED, OVERRIDE_VETO, NULL, "end the veto, and repeat the command"},
         {GATE_PAUSED, OVERRIDE_PAUSE, NULL, "end the pause, and repeat the command"},
-        {GATE_TARGET_MAINTENANCE, OVERRIDE_MAINTENANCE, document_region_name(state, asked->to),
+        {GATE_TARGET_MAINTENANCE, OVERRIDE_MAINTENANCE, region_name(state, asked->to),
          "end the maintenance, and repeat the command"},
     };
     for (size_t i = 0; i < sizeof holds / sizeof holds[0]; i++) {
@@ -44,7 +44,7 @@ static void offer_ends(const struct facts *facts, const struct move_preview *ask
 bool document_offer_skipping(const struct facts *facts, const struct move_preview *asked,
                              enum execution_kind kind, const char *words, json_t *choices) {
     const char *name = facts->state->services[asked->service].name;
-    const char *to = document_region_name(facts->state, asked->to);
+    const char *to = region_name(facts->state, asked->to);
     struct move_preview move = {.failing = 0};
     char skips[CONCERN_TEXT_SIZE];
     uint32_t skip = asked->skipped_gates;

@@ -66,7 +66,7 @@ static json_t *region_row(const struct facts *facts, uint32_t service, uint32_t 
     struct votes votes;
     outage_count_votes(facts, service, region, &votes);
     const struct override *maintenance =
-        state_override(state, OVERRIDE_MAINTENANCE, s->name, document_region_name(state, region));
+        state_override(state, OVERRIDE_MAINTENANCE, s->name, region_name(state, region));
     json_t *row = json_object();
     document_set(row, "name", document_region(state, region));
     document_set(row, "active", document_bool(s->adopted && s->active == region));
@@ -141,8 +141,8 @@ static json_t *window_sentence(const struct facts *facts, uint32_t service) {
     }
     if (!countdown_of_outage(facts, &outage, &countdown)) {
         (void)outage_say_why(facts, &outage, words);
-        return document_format("The service stays in %s: %s.",
-                               document_region_name(facts->state, s->active), words);
+        return document_format("The service stays in %s: %s.", region_name(facts->state, s->active),
+                               words);
     }
     countdown_say(facts->state, &countdown, words);
     uint64_t at_ms = moves_at_ms(facts, service);
@@ -157,7 +157,7 @@ static json_t *half_moved_sentence(const struct state *state, uint32_t service) 
     const struct execution *execution = &s->execution;
     bool leased = state->spec.services[service].policy.lease_ms > 0;
     const char *lease = leased && s->promoted_away ? " No region has the lease until then." : "";
-    const char *to = document_region_name(state, execution->to);
+    const char *to = region_name(state, execution->to);
     /* The last execution is usually the move that left the service half-moved. But if its origin
      * and destination are equal, it is a later operation, such as a readmission or repair. The
      * direction of the unfinished move is then no longer known, so the text can't say how to
@@ -169,7 +169,7 @@ static json_t *half_moved_sentence(const struct state *state, uint32_t service) 
     }
     return document_format("Half-moved by epoch %" PRIu64 ": continue with --to %s, or reverse "
                            "with --to %s.%s",
-                           s->epoch, to, document_region_name(state, execution->from), lease);
+                           s->epoch, to, region_name(state, execution->from), lease);
 }
 
 static json_t *service_sentence(const struct facts *facts, uint32_t service) {
@@ -183,7 +183,7 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service) {
     if (execution_is_preparing(execution) && service_is_shown_moving(s)) {
         return document_format("Preparing %s: epoch %" PRIu64 " begins when it has enough ready. "
                                "%s",
-                               document_region_name(state, execution->to), execution->epoch,
+                               region_name(state, execution->to), execution->epoch,
                                ADVICE(watch, s->name));
     }
     if ((execution_is_moving(execution) && !execution_kind_moves(execution->kind)) ||
@@ -193,7 +193,7 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service) {
     }
     if (execution_is_moving(execution) && service_is_shown_moving(s)) {
         return document_format("Moving to %s: epoch %" PRIu64 ", %s. %s",
-                               document_region_name(state, execution->to), execution->epoch,
+                               region_name(state, execution->to), execution->epoch,
                                execution_phase_text(execution->phase), ADVICE(watch, s->name));
     }
     if (!s->adopted) {

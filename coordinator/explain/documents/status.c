@@ -28,7 +28,7 @@
 /* Whether a veto or a pause covers the service, or a maintenance covers its active region. */
 static bool has_override(const struct state *state, const struct service *s,
                          enum override_kind kind) {
-    return state_override(state, kind, s->name, document_region_name(state, s->active)) != NULL;
+    return state_override(state, kind, s->name, region_name(state, s->active)) != NULL;
 }
 
 static const char *suspect_state(const struct facts *facts, uint32_t service) {

@@ -172,7 +172,7 @@ static json_t *service_region_rows(const struct facts *facts, uint32_t service) 
         }
         struct votes votes;
         outage_count_votes(facts, service, r, &votes);
-        const char *name = document_region_name(state, r);
+        const char *name = region_name(state, r);
         bool in_maintenance = state_override(state, OVERRIDE_MAINTENANCE, s->name, name) != NULL;
         bool takes_writes =
             primary->is_watched && primary->region == r && facts->now_ms <= primary->until_ms;

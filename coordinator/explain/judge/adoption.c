@@ -79,7 +79,7 @@ static void say_clue(const struct clues *clues, const struct named_clue *named,
     for (uint32_t r = 0; r < REGION_MAX && clue->regions != CLUE_ANY_REGION; r++) {
         uint32_t shown = (clue->regions & clues->allowed) != 0 ? clues->allowed : UINT32_MAX;
         if ((clue->regions & shown & region_bit(r)) != 0) {
-            concern_say(text, "%s%s", before, document_region_name(clues->state, r));
+            concern_say(text, "%s%s", before, region_name(clues->state, r));
             before = " or ";
         }
     }
@@ -282,7 +282,7 @@ void adoption_judge(const struct state *state, uint32_t service, const struct wh
         const char *skip = ret->kind == ADOPTION_UNCLEAR ? "" : gate_word(GATE_TARGET_READY);
         const char *row = service_is_given_up(s) ? advice_take_back : advice_adopt_to;
         (void)TEXT_COPY(ret->command,
-                        ADVICE_ROW(row, s->name, document_region_name(state, ret->region), skip));
+                        ADVICE_ROW(row, s->name, region_name(state, ret->region), skip));
     }
 }
 

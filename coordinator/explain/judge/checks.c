@@ -218,7 +218,7 @@ bool concern_check_untested(const struct facts *facts, uint32_t service, struct 
                 concern->alarm = ALARM_NONE;
             }
             concern_say(concern->text, "check %s of %s may miss a failure: %s",
-                        opinion->worst_check, document_region_name(state, r), reason->words);
+                        opinion->worst_check, region_name(state, r), reason->words);
             concern_advise(concern, ADVICE(ready, state->services[service].name));
             return true;
         }
@@ -282,7 +282,7 @@ json_t *document_errors(const struct facts *facts, uint32_t service) {
 void document_say_error_share(const struct facts *facts, uint32_t service, uint32_t region,
                               char text[CONCERN_TEXT_SIZE]) {
     const struct report_opinion *opinion = find_median(facts, service, region, false);
-    const char *name = document_region_name(facts->state, region);
+    const char *name = region_name(facts->state, region);
     if (opinion == NULL || opinion->errors_percent == 0) {
         concern_say(text, "%s fails many of its probes", name);
     } else {

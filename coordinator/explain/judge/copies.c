@@ -181,7 +181,7 @@ bool concern_capacity(const struct facts *facts, uint32_t service, struct concer
         if (raise_is_unmet(facts, service, c, &raise, why) ||
             raise_was_set_back(facts, service, c, &raise, why)) {
             concern_say(concern->text, "%s has too little of %s%s%.150s",
-                        document_region_name(state, s->active), spec->capacity[c].name,
+                        region_name(state, s->active), spec->capacity[c].name,
                         why[0] == '\0' ? "" : ": ", why);
             concern_advise(concern, ADVICE(capacity, s->name));
             return true;
@@ -189,7 +189,7 @@ bool concern_capacity(const struct facts *facts, uint32_t service, struct concer
     }
     if (has_not_warmed_up(state, service)) {
         concern_say(concern->text, "%s took over as a cold standby, and its checks don't pass",
-                    document_region_name(state, s->active));
+                    region_name(state, s->active));
         concern_advise(concern, ADVICE(status, s->name));
         return true;
     }
@@ -233,7 +233,7 @@ bool document_append_restart_warnings(const struct facts *facts, const struct ru
             document_append(warnings,
                             document_format("%s, step %" PRIu32 ": restart %s would fail in %s: %s",
                                             run->runbook, i + 1, step->text,
-                                            document_region_name(state, region), refusal));
+                                            region_name(state, region), refusal));
         }
     }
     return json_array_size(warnings) > count_before;

@@ -80,7 +80,7 @@ void countdown_say_when(const struct countdown *countdown, char text[CONCERN_TEX
 
 void countdown_say(const struct state *state, const struct countdown *countdown,
                    char text[CONCERN_TEXT_SIZE]) {
-    const char *to = document_region_name(state, countdown->to);
+    const char *to = region_name(state, countdown->to);
     if (countdown->event == COUNTDOWN_WAITS) {
         concern_say(text, "moves to %s when you approve", to);
         return;

@@ -113,34 +113,34 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
     uint32_t holder = lease_region(state, service);
     enum standing standing = standing_of(state, service, users);
     bool is_down = !standing_is_alive(standing) || steady_is_voted_down(state, service, users);
-    concern_say(text, "Users are in %s, which %s", document_region_name(state, users),
+    concern_say(text, "Users are in %s, which %s", region_name(state, users),
                 is_down                     ? "is down"
                 : standing == STANDING_SICK ? "has errors"
                                             : "is up");
     if (holder == users) {
         concern_say(text, " and has the lease");
     } else if (holder != NONE_INDEX) {
-        concern_say(text, "; %s has the lease", document_region_name(state, holder));
+        concern_say(text, "; %s has the lease", region_name(state, holder));
     } else if (has_lease_policy(state, service)) {
         concern_say(text, "; no region has the lease");
     }
     if (is_open_move(execution) && execution->to != users && has_unconfirmed_change(execution)) {
         concern_say(text, "; the records may point to %s already",
-                    document_region_name(state, execution->to));
+                    region_name(state, execution->to));
     }
     /* If the open move's destination is the region where the users already are, as in an undo, warn
      * that writes may not work there yet. */
     if (is_open_move(execution) && execution->to == users) {
         if (is_step_open(execution, STEP_PROMOTE)) {
             concern_say(text, "; the primary may still be in %s",
-                        document_region_name(state, execution->from));
+                        region_name(state, execution->from));
         }
         if (is_step_open(execution, STEP_BEFORE_SWITCH)) {
             concern_say(text, "; its store may be read-only until before_switch has ended");
         }
     } else if (is_open_move(execution) && move_has_promoted(execution)) {
         const struct step *runbook = execution_find_step(execution, STEP_BEFORE_SWITCH);
-        const char *to = document_region_name(state, execution->to);
+        const char *to = region_name(state, execution->to);
         if (spec_promotes(&state->spec.services[service].mongo)) {
             concern_say(text, "; the primary may be in %s already", to);
         }
@@ -218,7 +218,7 @@ static const struct override *find_override(const struct course_context *context
     const struct override *held = NULL;
     for (size_t i = 0; gate == GATE_TARGET_MAINTENANCE && held == NULL && i < 2; i++) {
         held = state_override(context->state, OVERRIDE_MAINTENANCE, name,
-                              document_region_name(context->state, regions[i]));
+                              region_name(context->state, regions[i]));
     }
     return held;
 }
@@ -242,7 +242,7 @@ static void find_turn(const struct course_context *context) {
 
 /* Appends how Noctua replaces the move if the service is to be in `region`. */
 static void say_turn(const struct course_context *context, uint32_t region) {
-    const char *name = document_region_name(context->state, region);
+    const char *name = region_name(context->state, region);
     if (move_turn_only_ends(context->s, region)) {
         concern_say(context->course->next, "Noctua ends the move");
     } else if (region == move_users_region(context->s)) {
@@ -256,7 +256,7 @@ static void say_turn(const struct course_context *context, uint32_t region) {
  * region. If a gate or a missing approval blocks the turn, the description says so. */
 static void describe_turn(const struct course_context *context) {
     struct course *course = context->course;
-    const char *turn_region = document_region_name(context->state, course->turn_to);
+    const char *turn_region = region_name(context->state, course->turn_to);
     const struct override *held = find_override(context, course->turn_gate);
     bool knows_all_gates = context->facts->policy != NULL ||
                            !context->state->spec.services[context->service].mongo.used;
@@ -588,8 +588,8 @@ bool course_judge(const struct facts *facts, uint32_t service, struct course *re
                                      .service = service,
                                      .s = s,
                                      .execution = &s->execution,
-                                     .from = document_region_name(state, s->execution.from),
-                                     .to = document_region_name(state, s->execution.to),
+                                     .from = region_name(state, s->execution.from),
+                                     .to = region_name(state, s->execution.to),
                                      .course = ret};
     advise_command(ret, "The choices", ADVICE(explain, s->name));
     course_say_users(state, service, ret->users);

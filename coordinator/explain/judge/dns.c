@@ -70,7 +70,7 @@ json_t *dns_describe_answers(const struct facts *facts, uint32_t service) {
         return document_text(answers.words);
     case ANSWERS_ELSEWHERE:
         return document_format("%s, but %s is active", answers.words,
-                               document_region_name(state, state->services[service].active));
+                               region_name(state, state->services[service].active));
     default:
         return document_format("not verified: %s", answers.words);
     }
@@ -169,7 +169,7 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
         document_append(warnings,
                         document_format("Noctua takes your word that %s serves %s, and changes no "
                                         "record and no primary. Afterwards: %s",
-                                        document_region_name(facts->state, preview->to), spec->name,
+                                        region_name(facts->state, preview->to), spec->name,
                                         ADVICE(status, spec->name)));
     }
     if (!execution_kind_moves(preview->kind)) {
@@ -184,8 +184,7 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
         document_append(warnings,
                         document_format("Route 53 sends no users to %s while another region's "
                                         "record set is healthy. %s.",
-                                        document_region_name(facts->state, preview->to),
-                                        check->words));
+                                        region_name(facts->state, preview->to), check->words));
     }
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         struct target_facts target = facts_read_target(facts, preview->service, spec->zones[z].id);

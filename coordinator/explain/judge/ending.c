@@ -24,7 +24,7 @@ static const char *find_next_destination(const struct state *state, const struct
     uint32_t service = state_find_service(state, move->service);
     bool is_open =
         service != NONE_INDEX && state->services[service].execution.epoch == move->epoch + 1;
-    return is_open ? document_region_name(state, state->services[service].execution.to) : "";
+    return is_open ? region_name(state, state->services[service].execution.to) : "";
 }
 
 struct ending ending_of(const struct state *state, const struct move *move) {

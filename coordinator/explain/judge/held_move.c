@@ -31,7 +31,7 @@ static void add_hold(struct held_move *move, uint64_t end_ms, const struct overr
 /* `region` is NONE_INDEX unless the kind is a maintenance. */
 static void add_overrides(const struct state *state, uint32_t service, enum override_kind kind,
                           uint32_t region, struct held_move *move) {
-    const char *where = region == NONE_INDEX ? NULL : document_region_name(state, region);
+    const char *where = region == NONE_INDEX ? NULL : region_name(state, region);
     for (uint32_t i = 0; i < state->override_count; i++) {
         const struct override *held = &state->overrides[i];
         if (override_applies(state, held, kind, state->services[service].name, where)) {
@@ -132,9 +132,9 @@ void held_move_say(const struct state *state, const struct held_move *move,
     if (move->to == NONE_INDEX) {
         concern_say(text, "moves as soon as a standby can take it");
     } else if (move->is_open) {
-        concern_say(text, "goes on with its move to %s", document_region_name(state, move->to));
+        concern_say(text, "goes on with its move to %s", region_name(state, move->to));
     } else {
-        concern_say(text, "moves to %s %s", document_region_name(state, move->to),
+        concern_say(text, "moves to %s %s", region_name(state, move->to),
                     move->needs_more     ? "as soon as the other gates pass"
                     : move->needs_window ? "as soon as the outage is confirmed"
                                          : "at once");

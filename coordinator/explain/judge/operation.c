@@ -67,7 +67,7 @@ void operation_advise_adoption(const struct facts *facts, uint32_t service, uint
     const struct service *s = &state->services[service];
     uint32_t usual = s->adopted ? s->active : state->spec.services[service].home;
     uint32_t region = to == NONE_INDEX ? usual : to;
-    const char *name = document_region_name(state, region);
+    const char *name = region_name(state, region);
     struct move_preview move;
     char skips[CONCERN_TEXT_SIZE];
     if (service_awaits_adoption(s) && !execution_is_open(&s->execution)) {

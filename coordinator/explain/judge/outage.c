@@ -248,7 +248,7 @@ void outage_say_down(const struct facts *facts, const struct outage *outage,
         document_say_error_share(facts, outage->service, outage->region, text);
         return;
     }
-    concern_say(text, "%s %s down", document_region_name(facts->state, outage->region),
+    concern_say(text, "%s %s down", region_name(facts->state, outage->region),
                 is_voted_down(outage) ? "is"
                 : looks_down(outage)  ? "looks"
                                       : "was");
@@ -414,7 +414,7 @@ static void say_failing_gate(struct reasons *reasons, enum gate gate) {
      * has only just come back up. */
     case GATE_TARGET_HEALTHY:
         concern_say(next_reason(reasons), "%s was down a moment ago, and must stay up for %s first",
-                    document_region_name(state, reasons->move.to),
+                    region_name(state, reasons->move.to),
                     DURATION_OF(state->spec.services[service].policy.confirm_ms));
         break;
     default:
@@ -448,7 +448,7 @@ bool outage_say_why(const struct facts *facts, const struct outage *outage,
         concern_say(next_reason(&reasons), "mode observe only records moves");
     }
     if (!reasons.service->suspect.open) {
-        say_override(&reasons, OVERRIDE_MAINTENANCE, document_region_name(state, outage->region));
+        say_override(&reasons, OVERRIDE_MAINTENANCE, region_name(state, outage->region));
     }
     if (!is_voted_down(outage)) {
         say_missing_votes(&reasons);
@@ -496,13 +496,13 @@ bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t 
     return would_pass(facts, service, EXECUTION_FAILOVER, to, skips) &&
            text_copy(command, CONCERN_TEXT_SIZE,
                      ADVICE(failover, facts->state->services[service].name,
-                            document_region_name(facts->state, to), "", skips));
+                            region_name(facts->state, to), "", skips));
 }
 
 bool outage_find_switchover(const struct facts *facts, uint32_t service, uint32_t to,
                             char command[CONCERN_TEXT_SIZE]) {
     const char *name = facts->state->services[service].name;
-    const char *region = document_region_name(facts->state, to);
+    const char *region = region_name(facts->state, to);
     char skips[GATE_TEXT_SIZE];
     return would_pass(facts, service, EXECUTION_SWITCHOVER, to, skips) &&
            dns_can_follow(facts, service, to) &&

@@ -96,11 +96,11 @@ static void hash_plan(const struct facts *facts, struct move_preview *preview) {
     struct buffer text = {0};
     uint8_t digest[EVP_MAX_MD_SIZE];
     unsigned digest_bytes = 0;
-    buffer_append_format(
-        &text, "%s %s %s %s %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %x\n", state->cluster,
-        state->services[preview->service].name, execution_kind_text(preview->kind),
-        document_region_name(state, preview->from), document_region_name(state, preview->to),
-        state->incarnation, preview->epoch, state->spec_index, preview->skipped_gates);
+    buffer_append_format(&text, "%s %s %s %s %s %" PRIu64 " %" PRIu64 " %" PRIu64 " %x\n",
+                         state->cluster, state->services[preview->service].name,
+                         execution_kind_text(preview->kind), region_name(state, preview->from),
+                         region_name(state, preview->to), state->incarnation, preview->epoch,
+                         state->spec_index, preview->skipped_gates);
     hash_members(preview, &text);
     buffer_append_text(&text, preview->overrules ? "overrules\n" : "");
     for (uint32_t i = 0; i < preview->plan.count; i++) {

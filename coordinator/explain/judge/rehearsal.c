@@ -33,7 +33,7 @@ static uint32_t find_survivors(const struct facts *facts, uint32_t lost, bool jo
     uint32_t survivors = 0;
     for (uint32_t n = 0; n < state->node_count; n++) {
         if (is_heard(facts, n) && facts->links[n].joining == joining &&
-            !text_equal(state->nodes[n].region, document_region_name(state, lost))) {
+            !text_equal(state->nodes[n].region, region_name(state, lost))) {
             survivors |= UINT32_C(1) << n;
         }
     }

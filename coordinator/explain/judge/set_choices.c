@@ -91,9 +91,8 @@ static void append_failover(const struct state *state, uint32_t service, uint32_
          * it would declare the wrong set of members dead. */
         line->failed = true;
     } else {
-        ADVICE_APPEND(line, failover, state->services[service].name,
-                      document_region_name(state, to), members.data,
-                      document_gate_list(skip, skips, sizeof skips));
+        ADVICE_APPEND(line, failover, state->services[service].name, region_name(state, to),
+                      members.data, document_gate_list(skip, skips, sizeof skips));
     }
     buffer_finish(&members);
 }
@@ -175,8 +174,8 @@ static void say_nobody_to_promote(const struct stuck *stuck, uint32_t region) {
     const struct mongo_facts *set = &stuck->view.facts;
     struct buffer line = {0};
     bool any = false;
-    buffer_append_format(
-        &line, "%s has no member to promote: ", document_region_name(stuck->facts->state, region));
+    buffer_append_format(&line,
+                         "%s has no member to promote: ", region_name(stuck->facts->state, region));
     for (uint32_t i = 0; i < set->member_count; i++) {
         const struct mongo_member *member = &set->members[i];
         if (member->region == region && mongo_member_is_electable(member)) {
@@ -214,7 +213,7 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
         buffer_append_format(
             &line,
             "%s: wait for more members to answer: those that answer can't elect a primary there",
-            document_region_name(state, region));
+            region_name(state, region));
         document_append(stuck->choices, document_take_line(&line));
     } else {
         append_failover(state, stuck->service, region, &stuck->view.facts, lost ? stuck->silent : 0,
@@ -225,7 +224,7 @@ static void say_choice_for_region(const struct stuck *stuck, uint32_t region) {
         document_append(stuck->choices,
                         document_format("  but %s isn't seen up: that helps only if it lacks "
                                         "nothing but the database",
-                                        document_region_name(state, region)));
+                                        region_name(state, region)));
     }
     if (reading.early_ms > 0) {
         document_append(
@@ -415,7 +414,7 @@ bool document_majority_line(const struct facts *facts, uint32_t service, char *t
         (void)snprintf(question, sizeof question,
                        ", and %s isn't seen up either. Does it lack only the database, and are the "
                        "other members dead?",
-                       document_region_name(state, to));
+                       region_name(state, to));
     }
     /* `text` says that the replica set has no majority. Offer the failover command only if the
      * text, the question and the whole command fit into `size` bytes together, because a truncated

@@ -73,7 +73,7 @@ uint32_t document_members_by_region(const struct state *state, const struct mong
             continue;
         }
         buffer_append_format(text, "%s%s", count > 0 ? separator : "",
-                             whole ? document_region_name(state, facts->members[i].region)
+                             whole ? region_name(state, facts->members[i].region)
                                    : facts->members[i].host);
         count++;
     }
@@ -191,7 +191,7 @@ bool document_append_old_side_choices(const struct facts *facts, uint32_t servic
         view->primary == NONE_INDEX ? NONE_INDEX : view->facts.members[view->primary].region;
     if (region != NONE_INDEX) {
         document_offer(choices, "the new set is lost for good, give those writes up",
-                       ADVICE(adopt_to, s->name, document_region_name(facts->state, region)));
+                       ADVICE(adopt_to, s->name, region_name(facts->state, region)));
     }
     return true;
 }

@@ -69,7 +69,7 @@ json_t *document_priority_warning(const struct state *state, uint32_t service,
         "%s (priority %g) would take the primary back from %s, and `steer: primary` changes no "
         "priority. Give all regions that may serve the same highest priority.",
         set->members[rival].host, set->members[rival].priority_milli / 1000.0,
-        document_region_name(state, region));
+        region_name(state, region));
 }
 
 bool set_has_companion(const struct state *state, uint32_t steering, uint32_t service) {
@@ -90,7 +90,7 @@ static void warn_of_companions(const struct state *state, const struct move_prev
             document_append(
                 warnings, document_format(
                               "%s uses the same replica set from %s, and needs a move of its own.",
-                              other->name, document_region_name(state, region)));
+                              other->name, region_name(state, region)));
         }
     }
 }

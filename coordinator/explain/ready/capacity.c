@@ -20,7 +20,7 @@
  * capacity, because the peak may then be out of date. */
 static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
     const struct state *state = ready->facts->state;
-    const char *active = document_region_name(state, ready->rehearsal->lost);
+    const char *active = region_name(state, ready->rehearsal->lost);
     uint32_t peak = state->services[ready->service].peaks[capacity];
     struct copies_facts copies =
         facts_read_copies(ready->facts, ready->service, capacity, ready->rehearsal->lost);
@@ -77,7 +77,7 @@ static void add_empty_origin(struct ready *ready, uint32_t capacity, const char 
                "%s passes its checks with 0 of %" PRIu32 " copies ready, so something else may "
                "serve there, and a move would ask for %" PRIu32
                ". Name the object that runs the service%s",
-               document_region_name(state, active), copies.asked,
+               region_name(state, active), copies.asked,
                capacity_wanted(state, ready->service, capacity),
                has_number ? "" : ", or set `replicas` if this one is only idle");
 }
@@ -95,7 +95,7 @@ static void add_low_number(struct ready *ready, uint32_t capacity, const char *w
         ready_warn(ready, what, "what serves",
                    "a move would ask for %" PRIu32 ", but %s has lately run %" PRIu32
                    ", so the load may be too much. Raise `replicas`, or write `replicas: match`",
-                   wanted, document_region_name(state, ready->rehearsal->lost), busiest);
+                   wanted, region_name(state, ready->rehearsal->lost), busiest);
     }
 }
 
@@ -118,7 +118,7 @@ static void add_copies(struct ready *ready, uint32_t capacity, const char *what)
     const struct spec_service *service = &facts->state->spec.services[ready->service];
     assert(capacity < service->capacity_count);
     const struct spec_capacity *spec = &service->capacity[capacity];
-    const char *name = document_region_name(facts->state, ready->rehearsal->to);
+    const char *name = region_name(facts->state, ready->rehearsal->to);
     uint32_t wanted = capacity_wanted(facts->state, ready->service, capacity);
     struct copies_facts copies =
         facts_read_copies(facts, ready->service, capacity, ready->rehearsal->to);
@@ -155,8 +155,8 @@ static void add_cautions(struct ready *ready, uint32_t capacity, const char *wha
     struct copies_facts copies = facts_read_copies(ready->facts, ready->service, capacity, to);
     for (const char *line = copies.caution; line != NULL && *line != '\0'; line += *line == '\n') {
         int length = (int)strcspn(line, "\n");
-        ready_warn(ready, what, "no obstacle", "in %s, %.*s",
-                   document_region_name(ready->facts->state, to), length, line);
+        ready_warn(ready, what, "no obstacle", "in %s, %.*s", region_name(ready->facts->state, to),
+                   length, line);
         line += length;
     }
 }
@@ -171,7 +171,7 @@ static void add_unready_standby(struct ready *ready, uint32_t capacity, const ch
         ready_warn(ready, what, "no obstacle",
                    "in %s, none of %" PRIu32 " copies is ready, and a move would wait for them. "
                    "Check that they start, and that their probes don't depend on /active or /lease",
-                   document_region_name(ready->facts->state, to), copies.asked);
+                   region_name(ready->facts->state, to), copies.asked);
     }
 }
 
@@ -204,8 +204,8 @@ static void add_vcpu_quota(struct ready *ready, uint32_t capacity, const char *w
         ready_warn(ready, what, "as in the active region",
                    "AWS allows %" PRIu32 " on-demand vCPUs in %s and %" PRIu32 " in %s, so copies "
                    "that need them may fail to start. Raise \"%s\" in Service Quotas",
-                   standby.vcpu_quota, document_region_name(state, to), active.vcpu_quota,
-                   document_region_name(state, from), standby.vcpu_quota_name);
+                   standby.vcpu_quota, region_name(state, to), active.vcpu_quota,
+                   region_name(state, from), standby.vcpu_quota_name);
     }
 }
 

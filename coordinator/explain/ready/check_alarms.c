@@ -47,10 +47,9 @@ static void name_check(const struct ready *ready, const struct spec_check *check
     assert(regions != 0);
     buffer_append_format(line, "check %s of", check->name);
     for (; regions != 0; regions &= regions - 1) {
-        buffer_append_format(
-            line, " %s%s",
-            document_region_name(ready->facts->state, (uint32_t)__builtin_ctz(regions)),
-            (regions & (regions - 1)) != 0 ? "," : ": ");
+        buffer_append_format(line, " %s%s",
+                             region_name(ready->facts->state, (uint32_t)__builtin_ctz(regions)),
+                             (regions & (regions - 1)) != 0 ? "," : ": ");
     }
 }
 

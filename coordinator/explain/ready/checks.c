@@ -57,7 +57,7 @@ static void add_silent_source(struct ready *ready, uint32_t check_index, uint32_
     }
     if (nodes != 0) {
         ready_warn(ready, "sources", "every node", "check %s of %s is left out on %s: %s",
-                   check->name, document_region_name(state, region), NODES_OF(state, nodes),
+                   check->name, region_name(state, region), NODES_OF(state, nodes),
                    check->type == CHECK_CLOUDWATCH ? reasons[silence].cloudwatch
                                                    : reasons[silence].prometheus);
     }
@@ -96,12 +96,12 @@ static void add_check_certificate(struct ready *ready, uint32_t region) {
     }
     uint64_t end_ms = first->certificate_end_wall_ms;
     bool has_ended = end_ms <= facts->wall_ms;
-    ready_warn(
-        ready, "check certificate", "7 days", "check %s of %s: %s%s %s%s",
-        spec->checks[first->certificate_check].name, document_region_name(facts->state, region),
-        first->certificate_is_own ? "the client certificate on " : "a certificate of the server",
-        first->certificate_is_own ? node : "", has_ended ? "has expired" : "expires in ",
-        has_ended ? "" : DURATION_OF(end_ms - facts->wall_ms));
+    ready_warn(ready, "check certificate", "7 days", "check %s of %s: %s%s %s%s",
+               spec->checks[first->certificate_check].name, region_name(facts->state, region),
+               first->certificate_is_own ? "the client certificate on "
+                                         : "a certificate of the server",
+               first->certificate_is_own ? node : "", has_ended ? "has expired" : "expires in ",
+               has_ended ? "" : DURATION_OF(end_ms - facts->wall_ms));
 }
 
 static void add_same_url(struct ready *ready, uint32_t check_index) {

@@ -55,7 +55,7 @@ static void append_dissent(const struct ready *ready, uint32_t region, bool must
         }
         buffer_append_format(
             line, value == OPINION_DOWN ? "; %s sees %s down" : "; %s can't tell whether %s is up",
-            state->nodes[n].name, document_region_name(state, region));
+            state->nodes[n].name, region_name(state, region));
         const struct report *report = facts_current_report(ready->facts, n);
         if (report != NULL) {
             append_cause(report, &report->opinions[ready->service][region], line);
@@ -102,7 +102,7 @@ static json_t *value_without_region(const struct ready *ready, enum gate gate, c
     const struct rehearsal *rehearsal = ready->rehearsal;
     struct buffer line = {0};
     buffer_append_format(&line, "%s without %s", value,
-                         document_region_name(ready->facts->state, rehearsal->lost));
+                         region_name(ready->facts->state, rehearsal->lost));
     if (gate == GATE_TARGET_HEALTHY) {
         append_dissent(ready, rehearsal->to, true, &line);
     } else if (gate == GATE_OBSERVERS) {
@@ -183,7 +183,7 @@ static void add_quorum(struct ready *ready) {
     (void)snprintf(limit, sizeof limit, "%" PRIu32 " nodes", rehearsal->quorum);
     struct buffer line = {0};
     buffer_append_format(&line, "%d without %s", __builtin_popcount(rehearsal->heard),
-                         document_region_name(ready->facts->state, rehearsal->lost));
+                         region_name(ready->facts->state, rehearsal->lost));
     append_cut_links(ready, &line);
     ready_add(ready, "quorum", document_take_line(&line), limit,
               ready_pass_if(rehearsal->leaders != 0));
@@ -232,7 +232,7 @@ static void add_room(struct ready *ready) {
         ready_warn(ready, "room", "every service",
                    "%" PRIu32 " services would leave %s, and the targets have room "
                    "for %" PRIu64 " (`max_active`)",
-                   leaving, document_region_name(state, rehearsal->lost), room);
+                   leaving, region_name(state, rehearsal->lost), room);
     }
 }
 
@@ -260,7 +260,7 @@ static void add_voters_without_region(struct ready *ready) {
         ready_warn(ready, "mongo tags", "a region",
                    "the move needs %s, which may stand in %s: its tag `%s` names no "
                    "region of the spec",
-                   host, document_region_name(state, rehearsal->lost), mongo->region_tag);
+                   host, region_name(state, rehearsal->lost), mongo->region_tag);
     }
 }
 
@@ -293,7 +293,7 @@ static void add_member_links(struct ready *ready) {
 static void add_maintenance(struct ready *ready) {
     const struct state *state = ready->facts->state;
     const struct service *s = &state->services[ready->service];
-    const char *region = document_region_name(state, s->active);
+    const char *region = region_name(state, s->active);
     const struct override *held = state_override(state, OVERRIDE_MAINTENANCE, s->name, region);
     if (held != NULL) {
         ready_warn(ready, "maintenance", "no", "%s, until %s", region,

@@ -156,7 +156,7 @@ static void add_fault(struct ready *ready, uint32_t region, enum url_family fami
     char text[URL_FINDING_SIZE];
     struct buffer line = {0};
     buffer_append_format(&line, "%s in %s (", spec_of(ready)->public_url.host,
-                         document_region_name(state, region));
+                         region_name(state, region));
     append_value(ready, region, family, finding.address, &line);
     buffer_append_format(&line, "%s) %s, as seen by %s", family == URL_IPV6 ? ", IPv6" : "",
                          url_describe_finding(&finding, text), NODES_OF(state, nodes));
@@ -218,7 +218,7 @@ static bool append_good_region(const struct ready *ready, uint32_t region, struc
                         : has_ipv4                   ? "works over IPv4"
                         : has_ipv6                   ? "works over IPv6"
                                                      : "can't be tried without IPv6";
-    buffer_append_format(line, "%s %s", document_region_name(ready->facts->state, region), words);
+    buffer_append_format(line, "%s %s", region_name(ready->facts->state, region), words);
     return is_tried || !has_way || demand == URL_STANDBY_SKIP;
 }
 

@@ -107,7 +107,7 @@ static void add_survivor(struct ready *ready, uint32_t node, const struct report
         ready_warn(ready, "control", "every node",
                    "%s would not vote: most of its `control` hosts are in %s. Name "
                    "hosts in regions where no service runs",
-                   state->nodes[node].name, document_region_name(state, lost));
+                   state->nodes[node].name, region_name(state, lost));
     }
 }
 
@@ -194,7 +194,7 @@ static void add_runbooks(struct ready *ready) {
             const struct service *s = &ready->facts->state->services[ready->service];
             run.epoch = s->epoch + 1;
             run.of_failover = true;
-            (void)TEXT_COPY(run.from, document_region_name(ready->facts->state, s->active));
+            (void)TEXT_COPY(run.from, region_name(ready->facts->state, s->active));
         }
         document_append_program_warnings(ready->facts, &run, programs);
         /* Check whether the runbook's `restart` steps could run, first in the active region. The
@@ -258,7 +258,7 @@ static json_t *summarize_rows(const struct ready *ready, const struct move_previ
     const struct state *state = ready->facts->state;
     const struct rehearsal *rehearsal = ready->rehearsal;
     const char *service = state->services[ready->service].name;
-    const char *to = document_region_name(state, today->to);
+    const char *to = region_name(state, today->to);
     if (failures.all == failures.latch) {
         return document_format("%s could be moved to %s now%s.", service, to,
                                failures.latch == 0 ? "" : ", but its latch is not ready");
@@ -273,7 +273,7 @@ static json_t *summarize_rows(const struct ready *ready, const struct move_previ
     }
     return holds_manual_move
                ? document_format("%s could not be moved to %s if %s died now.", service, to,
-                                 document_region_name(state, rehearsal->lost))
+                                 region_name(state, rehearsal->lost))
                : document_format("%s could not be moved to %s now by itself; a person still can "
                                  "move it.",
                                  service, to);

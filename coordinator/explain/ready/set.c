@@ -52,8 +52,7 @@ static void add_member_layout(struct ready *ready, const struct mongo_facts *set
     for (uint32_t i = 0; i < spec->target_count; i++) {
         if (spec_promotes(&spec->mongo) && !has_electable(set, spec->targets[i])) {
             ready_add(ready, "mongo members",
-                      document_format("none to elect in %s",
-                                      document_region_name(state, spec->targets[i])),
+                      document_format("none to elect in %s", region_name(state, spec->targets[i])),
                       "1 a target", READY_FAIL);
         }
     }
@@ -61,12 +60,12 @@ static void add_member_layout(struct ready *ready, const struct mongo_facts *set
         if (set_depends_on(set, r)) {
             ready_warn(ready, "mongo majority", "any region may go",
                        "without %s the replica set has no majority, and %s. Use 2+2+1",
-                       document_region_name(state, r), describe_majority_loss(&spec->mongo));
+                       region_name(state, r), describe_majority_loss(&spec->mongo));
         } else if (set_stalls_without(set, r)) {
             ready_warn(ready, "mongo majority", "any region may go",
                        "without %s too few members with data are left for majority "
                        "writes, and a person must approve the move. %s",
-                       document_region_name(state, r), advice_for_stalled_writes(set));
+                       region_name(state, r), advice_for_stalled_writes(set));
         }
     }
 }
@@ -148,7 +147,7 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
         uint32_t lost = i == 0 ? state->services[ready->service].active : i - 1;
         struct mongo_count count = set_count_without(set, lost);
         struct buffer text = {0};
-        buffer_append_format(&text, "without %s ", document_region_name(state, lost));
+        buffer_append_format(&text, "without %s ", region_name(state, lost));
         warned = count.copies > 0 && document_append_unmet_concern(set, &count, lost, &text);
         if (warned) {
             ready_add(ready, "mongo default writes", document_take_line(&text), "any region may go",
@@ -211,7 +210,7 @@ static void add_voters_behind(struct ready *ready, const struct mongo_facts *tod
                        "%s lags by %s, and without %s majority writes and the move would wait "
                        "for it. Check its disk, its load and its sync source",
                        member->host, DURATION_OF(behind_ms(view, member, limit_ms)),
-                       document_region_name(ready->facts->state, ready->rehearsal->lost));
+                       region_name(ready->facts->state, ready->rehearsal->lost));
         }
     }
 }

@@ -240,7 +240,7 @@ static void add_record_health(struct ready *ready, const struct set_checks *chec
         : check->result == SET_CHECK_FAILS ? ". The region is a cold standby"
                                            : "";
     ready_add(ready, "record health",
-              document_format("%s, %s, read %s ago%s", document_region_name(facts->state, region),
+              document_format("%s, %s, read %s ago%s", region_name(facts->state, region),
                               check->words, DURATION_OF(facts->now_ms - checks->read_ms), meaning),
               "passes", ready_warn_unless(!fails && check->result != SET_CHECK_UNREAD));
 }

@@ -112,5 +112,5 @@ json_t *document_time(uint64_t wall_ms) {
 }
 
 json_t *document_region(const struct state *state, uint32_t region) {
-    return document_text(document_region_name(state, region));
+    return document_text(region_name(state, region));
 }

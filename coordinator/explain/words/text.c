@@ -8,10 +8,6 @@
 #include "base/clock.h"
 #include "base/text.h"
 
-const char *document_region_name(const struct state *state, uint32_t region) {
-    return region < state->spec.region_count ? state->spec.regions[region].name : "";
-}
-
 char *document_list_nodes(const struct state *state, uint32_t nodes, char text[NODE_LIST_SIZE]) {
     text[0] = '\0';
     for (uint32_t n = 0; n < state->node_count; n++) {

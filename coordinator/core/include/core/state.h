@@ -531,6 +531,11 @@ static inline bool service_latch_moves_users(const struct service *service) {
     return service->armed && !service->execution.is_beyond_latch;
 }
 
+/* Returns "" if `region` is out of range, for example NONE_INDEX. */
+static inline const char *region_name(const struct state *state, uint32_t region) {
+    return region < state->spec.region_count ? state->spec.regions[region].name : "";
+}
+
 /* Returns the region's bit in a mask of regions, or 0 for NONE_INDEX. */
 static inline uint32_t region_bit(uint32_t region) {
     return region < REGION_MAX ? UINT32_C(1) << region : 0;

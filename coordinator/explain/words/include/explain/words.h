@@ -47,8 +47,6 @@ json_t *document_bool(bool value);
 json_t *document_time(uint64_t wall_ms);
 /* Returns the region's name, or null for NONE_INDEX. */
 json_t *document_region(const struct state *state, uint32_t region);
-/* Returns the region's name, or "" for NONE_INDEX. */
-const char *document_region_name(const struct state *state, uint32_t region);
 
 /* Writes the names of the nodes in the bit mask `nodes`, as in "n2, n3". Returns `text`. */
 #define NODE_LIST_SIZE ((size_t)NODE_MAX * (NAME_SIZE + 2))
