@@ -5,7 +5,6 @@
 #include "steps.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/text.h"
 #include "core/move.h"

@@ -5,7 +5,6 @@
 #include "main/node.h"
 
 #include <assert.h>
-#include <string.h>
 
 #include "explain/outage_news.h"
 

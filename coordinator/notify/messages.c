@@ -3,7 +3,6 @@
 #include "notify/messages.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/allocate.h"
 #include "base/log.h"

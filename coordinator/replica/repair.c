@@ -8,7 +8,6 @@
  * Raft's own transfer of a snapshot can't help, because libraft ignores a snapshot whose entries
  * are in its log. So the leader sends its present state in Noctua's own message STATE. The node
  * takes that state when its log has reached the same entry, and then writes a new snapshot. */
-#include <string.h>
 
 #include "base/log.h"
 #include "replica_private.h"

@@ -13,7 +13,6 @@
 
 #include "aws/sign.h"
 #include "base/clock.h"
-#include "base/error.h"
 #include "http/client.h"
 
 /* If the clocks differ by less than this, the clock isn't the cause of a refusal. AWS's services

@@ -10,7 +10,6 @@
 #include <uv.h>
 
 #include "base/clock.h"
-#include "base/error.h"
 #include "core/dns.h"
 #include "core/policy.h"
 #include "executor/executor.h"

@@ -24,7 +24,6 @@
 #include <stdint.h>
 #include <uv.h>
 
-#include "base/error.h"
 #include "core/limits.h"
 #include "core/mongo_login.h"
 #include "mongo/result.h"

@@ -15,7 +15,6 @@
 #include <uv.h>
 
 #include "base/clock.h"
-#include "base/error.h"
 #include "codec/incident_codec.h"
 
 #define PAGER_TEXT_SIZE 512
