@@ -112,6 +112,7 @@ DEFINE_TABLE(report_opinion_table, struct report_opinion, observed_opinion,
     ROW_NUMBER(struct report_opinion, errors_day_percent, 100),
     ROW_PLACES(struct report_opinion, public_url, url_finding_table),
     ROW_BOOL(struct report_opinion, began_unseen),
+    ROW_BOOL(struct report_opinion, fails_alone),
 );
 
 static DEFINE_TABLE(mongo_optime_table, struct mongo_optime, mongo_optime,

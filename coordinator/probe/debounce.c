@@ -202,6 +202,16 @@ static const struct probe_opinion_check *find_untested(const struct probe_opinio
     return NULL;
 }
 
+static bool fails_alone(const struct probe_opinion_check *checks, size_t count,
+                        const struct probe_opinion_check *failing) {
+    bool is_alone = find_state(checks, count, true, PROBE_UP) != NULL;
+    for (size_t i = 0; i < count; i++) {
+        is_alone = is_alone && (&checks[i] == failing || !checks[i].critical ||
+                                checks[i].debounce->state != PROBE_DOWN);
+    }
+    return is_alone;
+}
+
 static void name_worst(struct probe_opinion *opinion, const struct probe_opinion_check *check) {
     (void)snprintf(opinion->worst_check, sizeof opinion->worst_check, "%s", check->name);
     opinion->worst_code = check->debounce->state == PROBE_DOWN ? check->debounce->last_fail_code
@@ -278,6 +288,7 @@ void probe_opinion_form(const struct probe_opinion_check *checks, size_t count,
         opinion.evidence_start_ms = evidence.check->debounce->last_fail_start_ms;
         opinion.evidence_until_ms = evidence_until_ms(evidence.check->debounce);
         name_worst(&opinion, evidence.check);
+        opinion.fails_alone = fails_alone(checks, count, evidence.check);
     } else if (unknown != NULL) {
         opinion.value = OPINION_UNKNOWN;
         name_worst(&opinion, unknown);

@@ -157,6 +157,7 @@ static void fill_opinion(struct observer *observer, uint32_t service, uint32_t r
     fill_finding(observer, &opinion, ret);
     ret->began_unseen = state_has(observer->state, FEATURE_OUTAGE_DOUBTS) &&
                         opinion.value == OPINION_DOWN && opinion.has_never_passed;
+    ret->fails_alone = state_has(observer->state, FEATURE_UNFENCED_STORES) && opinion.fails_alone;
     ret->first_index = opinion.first_start_index;
     ret->last_index = failure_stands(observer, &opinion) ? observer->state->applied_index
                                                          : opinion.last_start_index;

@@ -11,6 +11,7 @@
 #include "core/capacity.h"
 #include "core/move.h"
 #include "core/pending.h"
+#include "explain/checks.h"
 #include "explain/concern.h"
 #include "explain/course.h"
 #include "explain/held_move.h"
@@ -231,14 +232,22 @@ static void advise_move_to_active(const struct facts *facts, uint32_t service,
     }
 }
 
+/* Whether the region's application answers, although the check of the replica set fails there. */
+static bool lacks_only_members(const struct facts *facts, uint32_t service, uint32_t region) {
+    const struct report_opinion *worst = facts_worst_opinion(facts, service, region);
+    return worst != NULL && worst->fails_alone && text_equal(worst->worst_check, MONGO_CHECK_NAME);
+}
+
 /* Returns a region in which `before_switch` may have left the store writable, or NONE_INDEX. A
  * region that was down during a successful run matters only once it answers again. Nobody probes a
  * cold standby, so there a node's report counts as the answer. */
-static uint32_t find_writable_region(const struct state *state, uint32_t service) {
+static uint32_t find_writable_region(const struct facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     uint32_t found = before_switch_stray_region(s);
-    for (uint32_t r = 0; found == NONE_INDEX && r < state->spec.region_count; r++) {
+    for (uint32_t r = 0; found == NONE_INDEX && s->unfenced >> r != 0; r++) {
         bool answers = (s->unfenced_back >> r & 1) != 0 || votes_say_alive(state, service, r) ||
+                       lacks_only_members(facts, service, r) ||
                        (capacity_is_cold(state, service, r) && !region_is_silent(state, r));
         found = (s->unfenced >> r & 1) != 0 && r != s->active && answers ? r : NONE_INDEX;
     }
@@ -264,7 +273,7 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const char *runbook = state->spec.services[service].before_switch;
-    uint32_t stray = find_writable_region(state, service);
+    uint32_t stray = find_writable_region(facts, service);
     /* A move may still put this right, but not once only its records are left, or it is stuck. */
     bool may_run = execution_kind_moves(s->execution.kind) && execution_is_moving(&s->execution) &&
                    !move_has_switched(&s->execution);

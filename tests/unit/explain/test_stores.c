@@ -12,12 +12,16 @@ static bool is_store_paged(const void *context, enum alarm alarm, const char *se
     return alarm == ALARM_STORE_WRITABLE;
 }
 
-TEST(test_the_alarm_about_a_store_does_not_end_because_a_move_begins, SHOWN) {
+static void fail_over_with_failed_run(void) {
     open_with(WITH_RUNBOOK);
     begin_failover(east_down);
     carry_on_until(STEP_SWITCH);
     tell_of_program(RUN_STEP_STARTED);
     tell_of_program(RUN_STEP_FAILED);
+}
+
+TEST(test_the_alarm_about_a_store_does_not_end_because_a_move_begins, SHOWN) {
+    fail_over_with_failed_run();
     group_carry_out(&group);
     (void)group_run(&group, EVERYBODY, all_up, 60, 1000, NULL);
     assert_int_equal(group_move(&group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_OK);
@@ -40,11 +44,7 @@ static int64_t store_pages_after_ms(void) {
 }
 
 TEST(test_a_store_that_may_be_writable, SHOWN) {
-    open_with(WITH_RUNBOOK);
-    begin_failover(east_down);
-    carry_on_until(STEP_SWITCH);
-    tell_of_program(RUN_STEP_STARTED);
-    tell_of_program(RUN_STEP_FAILED);
+    fail_over_with_failed_run();
     assert_int_equal(store_pages_after_ms(), 30000);
     step_waits_ms = 60000; /* a move that is stuck puts nothing right */
     expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
@@ -70,12 +70,25 @@ TEST(test_a_store_that_may_be_writable, SHOWN) {
     expect_text("concerns.1.command", "noctuactl switchover nocturnal --to us-east-1");
 }
 
-TEST(test_the_second_run_waits_for_the_end_of_the_move, SHOWN) {
+TEST(test_an_old_region_that_fails_only_the_check_of_the_set_is_back, SHOWN) {
     open_with(WITH_RUNBOOK);
     begin_failover(east_down);
     carry_on_until(STEP_SWITCH);
-    tell_of_program(RUN_STEP_STARTED);
-    tell_of_program(RUN_STEP_FAILED);
+    finish_runbook();
+    group_carry_out(&group);
+    struct report_opinion *opinion = &group.reports[LEADER_PLACE]->opinions[0][EAST];
+    for (uint32_t n = 0; n < group.state->node_count; n++) {
+        group.reports[n]->opinions[0][EAST].failing_ms = 0;
+    }
+    *opinion = (struct report_opinion){
+        .value = OPINION_DOWN, .failing_ms = 1000, .worst_check = MONGO_CHECK_NAME};
+    assert_int_equal(store_pages_after_ms(), -1);
+    opinion->fails_alone = true;
+    assert_int_equal(store_pages_after_ms(), 0);
+}
+
+TEST(test_the_second_run_waits_for_the_end_of_the_move, SHOWN) {
+    fail_over_with_failed_run();
     carry_on_until(STEP_DNS);
     for (int has_ended = 0; has_ended < 2; has_ended++) {
         struct facts facts;
@@ -91,11 +104,7 @@ TEST(test_the_second_run_waits_for_the_end_of_the_move, SHOWN) {
 
 TEST(test_the_second_run_holds_moves_until_it_ends, SHOWN) {
     for (uint32_t level = 4; level <= 5; level++) {
-        open_with(WITH_RUNBOOK);
-        begin_failover(east_down);
-        carry_on_until(STEP_SWITCH);
-        tell_of_program(RUN_STEP_STARTED);
-        tell_of_program(RUN_STEP_FAILED);
+        fail_over_with_failed_run();
         group_carry_out(&group);
         group.state->feature_level = level;
         struct command *command = group_new(COMMAND_RUN);
@@ -124,11 +133,7 @@ TEST(test_the_second_run_holds_moves_until_it_ends, SHOWN) {
 }
 
 TEST(test_a_second_run_during_a_move_does_not_hold_its_undo, SHOWN) {
-    open_with(WITH_RUNBOOK);
-    begin_failover(east_down);
-    carry_on_until(STEP_SWITCH);
-    tell_of_program(RUN_STEP_STARTED);
-    tell_of_program(RUN_STEP_FAILED);
+    fail_over_with_failed_run();
     assert_true(is_moving(&group));
     struct command *command = group_new(COMMAND_RUN);
     command->run = (struct command_run){

@@ -279,6 +279,9 @@ TEST(test_opinion_table) {
                      opinion.worst_check);
         }
         assert_int_equal(opinion.has_evidence, opinion.value == OPINION_DOWN);
+        const char *down = strchr(opinions[t].checks, 'D');
+        assert_int_equal(opinion.fails_alone, down != NULL && strchr(down + 1, 'D') == NULL &&
+                                                  strchr(opinions[t].checks, 'U') != NULL);
         bool failing = opinion.value == OPINION_DOWN || opinion.value == OPINION_DEGRADED;
         assert_int_equal(opinion.worst_code, failing ? PROBE_REFUSED : PROBE_OK);
         assert_int_equal(opinion.failing_since_ms, failing ? 2000 : 0);

@@ -75,6 +75,8 @@ struct report_opinion {
     /* That check has failed since the node's first probe, and so perhaps for longer than
      * `failing_ms`. From feature level 5 on. */
     bool began_unseen;
+    /* The region's other critical checks pass. From feature level 5 on. */
+    bool fails_alone;
     char worst_check[NAME_SIZE];
     /* Why the check `worst_check` failed, as a short word from probe_result_text. */
     char worst_code[24];

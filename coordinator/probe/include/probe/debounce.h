@@ -103,6 +103,7 @@ struct probe_opinion {
     uint32_t worst_http_status;        /* with PROBE_STATUS */
     uint64_t failing_since_ms;         /* CLOCK_BOOTTIME; 0: it has no run of failures */
     bool has_never_passed;             /* since this node began to probe it */
+    bool fails_alone; /* it is the only critical check that is down, and another one is up */
     /* Of the critical checks: */
     enum opinion_errors errors;
     /* The check with the worst `errors`, then the highest share; "": none. */
