@@ -24,7 +24,6 @@
  * counts as dead for this long, the rule takes its death as certain. */
 #define CHANCE_MS UINT64_C(30000)
 #define LONG_WAIT 4 /* a long wait lasts this many times `confirm` */
-#define STILL_BETTER_FACTOR 2
 #define NEWLY_BETTER_FACTOR 6
 
 /* The context of one run of the rule: the facts that it reads, and the ruling that it fills in. */
@@ -365,11 +364,11 @@ static enum reason why_unsteady(const struct judging *j, uint32_t r) {
 /* --- 3. What a destination must offer depends on whether users are still served --- */
 
 /* Whether region `r` fails far fewer probes than the region to which users are sent now. Once a
- * cut-over to `r` has begun, a smaller difference is enough. That cut-over has already interrupted
- * the users, and shouldn't be given up because the measured rates vary by chance. */
+ * cut-over to `r` has begun, it is enough that `r` fails no more of them. Measured rates vary by
+ * chance, and an undo would interrupt the users again only to leave them in the worse region. */
 static bool is_clearly_better(const struct judging *j, uint32_t r) {
     bool has_begun = is_destination(j, r) && j->move->has_cut_over;
-    uint32_t factor = has_begun ? STILL_BETTER_FACTOR : ERRORS_BETTER_FACTOR;
+    uint32_t factor = has_begun ? 1 : ERRORS_BETTER_FACTOR;
     return j->is->regions[r].errors_percent * factor <= j->is->regions[j->is->users].errors_percent;
 }
 

@@ -120,7 +120,7 @@ RULE_MUTANTS = {
     ),
     "rates-wobble": clause(
         "a cut-over is given up as soon as the destination's rate of errors is a little higher",
-        "has_begun ? STILL_BETTER_FACTOR :",
+        "has_begun ? 1 :",
         "has_begun ? ERRORS_BETTER_FACTOR :",
     ),
     "leaves-after-failure": clause(

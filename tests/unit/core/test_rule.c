@@ -192,7 +192,9 @@ TEST(test_a_cut_over_is_not_given_up_because_the_rates_wobble) {
     EXPECT(EAST, PREPARING, ERRORS);
     take_lease();
     EXPECT(WEST, ALL, NONE);
-    is.regions[WEST].errors_percent = 21;
+    is.regions[WEST].errors_percent = 40;
+    EXPECT(WEST, ALL, NONE);
+    is.regions[WEST].errors_percent = 41;
     EXPECT(EAST, PREPARING, ERRORS);
 }
 
