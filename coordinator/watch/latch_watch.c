@@ -19,6 +19,8 @@
 /* The pause between the tests of two services' latches. Route 53 allows few requests, and moves
  * need them more than these tests do. */
 #define GAP_MS 2000
+/* After an outage of the bucket, Route 53's checkers may go on reporting failures for this long. */
+#define CHECKERS_RECOVER_MS 120000
 
 /* The last findings about one service's latch. */
 struct latch_reading {
@@ -33,7 +35,7 @@ struct latch_reading {
     /* What is wrong with the latch's Route 53 health checks; "" if nothing is. */
     char checks_problem[REASON_SIZE];
     /* If that problem is that Route 53's checkers can't read the object: when that was first seen,
-     * and what this node's next test of the bucket has shown. Otherwise both are 0. */
+     * and what this node's tests of the bucket showed at that time. Otherwise both are 0. */
     uint64_t unreadable_ms;
     enum { BUCKET_UNTESTED, BUCKET_WORKED, BUCKET_FAILED } bucket;
     /* The ID of the latch's Route 53 health check named `move`; "" if that check doesn't exist.
@@ -130,8 +132,10 @@ static void forget_outage_of_bucket(const struct latch_watch *watch,
     uint64_t tested_ms;
     bool fails = find_write_error(watch, service, &tested_ms)[0] != '\0';
     bool is_tested = tested_ms > reading->unreadable_ms && (test == NULL || !test->is_busy);
-    if (reading->bucket == BUCKET_UNTESTED && (fails || is_tested)) {
-        reading->bucket = fails ? BUCKET_FAILED : BUCKET_WORKED;
+    bool has_failed = fails || (test != NULL && test->failed_ms != 0 &&
+                                test->failed_ms + CHECKERS_RECOVER_MS > reading->unreadable_ms);
+    if (reading->bucket == BUCKET_UNTESTED && (has_failed || is_tested)) {
+        reading->bucket = has_failed ? BUCKET_FAILED : BUCKET_WORKED;
     }
     if (reading->bucket == BUCKET_FAILED && !fails && reading->checks_error[0] != '\0') {
         reading->checks_ms = reading->unreadable_ms = 0;
