@@ -45,7 +45,7 @@ foreach name, least : {
   'libcurl': '7.87',
   'liblz4': '',
   'libprotobuf-c': '',
-  'libuv': '',
+  'libuv': '1.43',
   'openssl': '3.0',
   'yaml-0.1': '',
 }

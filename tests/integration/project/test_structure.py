@@ -37,10 +37,10 @@ LEFT = {"base": set(), "core": {"base"}, **{module: uses | {"base", "core"} for 
 # The most lines of code in each module, without comments and blank lines. A commit that raises a limit says what users
 # get for it. Never meet a limit with denser code or fewer comments.
 BUDGET = {
-    "aws": 4_130, "base": 2_400, "client": 11_180, "codec": 2_660, "config": 9_190, "core": 15_090,
-    "driver": 17_470, "endpoints": 3_050, "executor": 3_770, "explain": 16_280, "handover": 410, "hold": 630,
-    "http": 850, "main": 2_660, "mongo": 2_400, "net": 4_290, "notify": 4_050, "operators": 4_650, "poller": 310,
-    "probe": 5_150, "program": 1_460, "replica": 7_600, "setup": 1_250, "watch": 5_620,
+    "aws": 4_080, "base": 2_370, "client": 11_020, "codec": 2_630, "config": 9_110, "core": 15_060,
+    "driver": 17_250, "endpoints": 3_010, "executor": 3_720, "explain": 16_070, "handover": 410, "hold": 630,
+    "http": 830, "main": 2_610, "mongo": 2_380, "net": 4_150, "notify": 3_980, "operators": 4_580, "poller": 310,
+    "probe": 5_060, "program": 1_440, "replica": 7_570, "setup": 1_210, "watch": 5_500,
 }
 BUDGET_OF_ALL = 126_000  # of coordinator/ and client/
 
