@@ -18,16 +18,17 @@ REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernete
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-long test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-sweep test-release test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
+.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-long test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-postgres test-sweep test-release test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default); outside Debian, RAFT_SOURCE=FOLDER names libraft's source
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release demo
 
 DEMO_BUILD = $(or $(NOCTUA_BUILD),build/release)
-demo: ## three regions on loopback, one dies, the service and its replica set move; KEEP=1 leaves it running, MODE=observe only watches, SICK=40: 40 % of its requests fail instead, CONTROL_PLANE=dead: Route 53 takes no changes, DNS=real: real Knot, Unbound and nginx, REAL=1: real MongoDB and Kubernetes
+demo: ## three regions on loopback, one dies, the service and its replica set move; KEEP=1 leaves it running, MODE=observe only watches, SICK=40: 40 % of its requests fail instead, CONTROL_PLANE=dead: Route 53 takes no changes, DNS=real: real Knot, Unbound and nginx, REAL=1: real MongoDB and Kubernetes, DB=postgres: real PostgreSQL with Patroni
 	@deploy/bootstrap/install $(if $(filter real,$(DNS)),demo-dns,$(if $(filter dead,$(CONTROL_PLANE)),demo-latch,demo))
 	@tests/demo/run --check
+	@$(if $(filter postgres,$(DB)),deploy/bootstrap/install demo-postgres)
 	@$(if $(filter 1,$(REAL)),deploy/bootstrap/servers mongodb kubernetes && deploy/bootstrap/install demo-real)
 	@$(if $(NOCTUA_BUILD),,deploy/bootstrap/configure release)
 	@$(NINJA) -C '$(DEMO_BUILD)' demo
@@ -59,6 +60,7 @@ TIME ?= 60
 NEMESIS ?= mixed
 jepsen: ## the daemons under real faults, as root: TIME=60 NEMESIS=kill,cut SEED=7; NEMESIS=matrix: all of them; NEMESIS=figure: the time until users are served; REAL=1 installs MongoDB
 	@deploy/bootstrap/install jepsen
+	@$(if $(filter figure,$(NEMESIS)),deploy/bootstrap/install demo-postgres)
 	@$(if $(NOCTUA_BUILD),,deploy/bootstrap/configure release)
 	@$(NINJA) -C '$(DEMO_BUILD)' demo
 	@NOCTUA_BUILD='$(DEMO_BUILD)' $(if $(filter 1,$(REAL)),deploy/bootstrap/servers mongodb --) \
@@ -94,6 +96,12 @@ test-mongo: ## all tests with replica sets, the test world's and real ones; MONG
 	@NOCTUA_MONGO=all deploy/bootstrap/servers mongodb mongosh -- $(PYTEST) \
 	    tests/integration/mongo/test_mongo_*.py tests/integration/world/test_world_mongo.py -n 2
 
+test-postgres: ## all tests on real Patroni, with 20 switchovers under load, as root; ten minutes
+	@deploy/bootstrap/install test-real
+	@deploy/bootstrap/configure debug
+	@$(NINJA) -C build/debug integration
+	@NOCTUA_SWITCHOVERS=20 $(PYTEST) -rP tests/integration/databases/test_patroni.py
+
 test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clusters, on a real control plane
 	@deploy/bootstrap/install test-real
 	@deploy/bootstrap/configure debug
@@ -123,7 +131,7 @@ test-sweep: ## the tests of crashes, damage, stalls and recovery at full length,
 	    tests/integration/group/test_adopt_all.py tests/integration/group/test_recover.py
 	@NOCTUA_SWEEP=xfs $(PYTEST) -n 2 tests/integration/disks/test_crashes.py tests/integration/group/test_recover.py
 
-test-release: test-sweep test-long mutants test-mongo test-k8s test-moto test-kubelet test-arm64 ## every test that CI leaves out, as root; some hours
+test-release: test-sweep test-long mutants test-mongo test-postgres test-k8s test-moto test-kubelet test-arm64 ## every test that CI leaves out, as root; some hours
 	@tests/run real-long package-aws
 
 test-fast: ## format and unit tests only

@@ -10,6 +10,7 @@ import fcntl
 import http.server
 import json
 import random
+import shutil
 import statistics
 import threading
 import time
@@ -19,6 +20,7 @@ from typing import NamedTuple
 import invariants
 import latch
 import noctua
+import postgres
 import pymongo.errors
 
 from jepsen import nemeses, network, trial, workloads, zone
@@ -39,6 +41,7 @@ class Row(NamedTuple):
     is_route53: bool = False
     has_set: bool = False
     has_copies: bool = False
+    has_postgres: bool = False
     confirm_s: int = CONFIRM_S
     ttl_s: int = TTL_S
     has_latch: bool = False  # with the failure threshold 1; Route 53's API dies with the region
@@ -56,6 +59,7 @@ ROWS = {
     "mongodb": Row("the same, with {set} under writes", has_set=True),
     "copies": Row(f"the same, and copies need {COPY_START_S} s to start, with `prepare: suspected`", has_set=True,
                   has_copies=True),
+    "postgres": Row("the first row with PostgreSQL under writes, promoted by `patroni`", has_postgres=True),
     "confirm": Row("the first row with `confirm: 10s`", confirm_s=10),
     "tight": Row("the second row with the tightest settings", has_set=True, confirm_s=10, ttl_s=1,
                  check=", interval: 1s", set_options=QUICK_SET),
@@ -85,6 +89,9 @@ class SetUp(Cluster):
         self.row = row
         self.zone = None if row.is_route53 else zone.Zone(directory / "zone", row.ttl_s)
         self.services = {SERVICE: noctua.DOMAIN if row.is_route53 else zone.RECORD}
+        self.pair = postgres.Pair(directory / "postgres", 0, network.inside) if row.has_postgres else None
+        for region, cluster in self.pair.clusters.items() if self.pair else []:
+            self.network.place([cluster.api, cluster.sql], region)
 
     def spec_text(self, value):
         urls = ", ".join(f'{region}: "http://{network.HOSTS[region]}/health"' for region in SERVING)
@@ -102,8 +109,15 @@ class SetUp(Cluster):
                      f"deployment: app}}, replicas: {COPIES}, standby: 1}}}}"]
             policy += ["prepare: suspected"]
         keys += [f"policy: {{{', '.join(policy)}}}"]
+        databases = postgres.SPEC.format("").replace(
+            "patroni ", f"patroni --config {self.pair.directory}/patroni.conf ") if self.pair else ""
         return (f"version: 1\nregions: {{{EAST}: {{}}, {WEST}: {{}}, {WITNESS}: {{role: witness}}}}\n"
-                f"services:\n  {SERVICE}:\n" + "".join(f"    {key}\n" for key in keys))
+                f"services:\n  {SERVICE}:\n" + "".join(f"    {key}\n" for key in keys) + databases)
+
+    def _install_program(self):
+        super()._install_program()
+        if self.pair:
+            shutil.copy(self.pair.programs / "patroni", self.directory / "programs")
 
     def _equip(self, node):
         super()._equip(node)
@@ -117,6 +131,8 @@ class SetUp(Cluster):
             self.world.kubernetes(region, object=DEPLOYMENT, create={"replicas": count})
             noctua.wait_until(lambda: self.ready_copies(region) == count, START_S, f"copies run in {region}")
             self.world.kubernetes(region, ready_ms=1000 * COPY_START_S)
+        if self.pair:
+            self.pair.start()
         for region in SERVING:
             threading.Thread(target=serve, args=(self, region), daemon=True).start()
         super().start()
@@ -145,6 +161,8 @@ def serve(cluster, region):
     def can_serve():
         if cluster.row.has_copies and network.call_in(network.OUTSIDE, cluster.ready_copies, region) < COPIES:
             return False
+        if cluster.pair:
+            return cluster.pair.clusters[region].takes_writes()
         with contextlib.suppress(pymongo.errors.PyMongoError):
             return client is None or workloads.written(client).insert_one({}).acknowledged
         return False
@@ -257,6 +275,8 @@ def measure(directory, name, seed):
         servers = [cluster.server_of(SERVICE)] + [zone.SECONDARY] * (not row.is_route53)
         watchers = [Watcher(cluster, seed, network.OUTSIDE, server) for server in servers]
     workloads.start({*watchers, *(workloads.Writer(cluster, seed, region) for region in SERVING if row.has_set)})
+    if cluster.pair:  # the clients write until the run's namespaces end
+        network.call_in(WITNESS, postgres.Writers([cluster.pair.east.sql, cluster.pair.west.sql]).__enter__)
     cluster.insist("transfer-leader", next(node for node in cluster.nodes_in(EAST) if not node.is_leader()).name)
     for visitor in visitors:
         time.sleep(1 - time.time() % 1)
@@ -274,6 +294,8 @@ def measure(directory, name, seed):
         cluster.world.fault(kind="dead")
     dead = nemeses.region_dies(cluster, None)
     dead.__enter__()  # the region stays dead until the run's namespaces end
+    if cluster.pair:
+        cluster.pair.east.kill()
     if row.has_copies:
         time.sleep(max(0, death + COPY_START_S - time.time()))
         assert cluster.ready_copies(WEST) == 1, "the copies have started too fast"
@@ -295,6 +317,10 @@ def measure(directory, name, seed):
     print(f"... {name}, run {seed}: the slowest user is served after {figure['last']:.1f} s; `status` had promised "
           f"{figure['promised']:.0f} s{' and more' * bool(promise['on_top'])}")
     cluster.remove_data()
+    for database in cluster.pair.clusters.values() if cluster.pair else []:
+        database.kill()
+        for folder in ("data", "etcd"):
+            shutil.rmtree(database.directory / folder, ignore_errors=True)
     return figure["last"] <= figure["promised"] or bool(promise["on_top"])
 
 

@@ -172,6 +172,16 @@ static const struct column capacity_columns[] = {
     {0},
 };
 
+static const struct column database_columns[] = {
+    {"DATABASE", "name", as_text},
+    {"REGION", "region", as_region},
+    {"ROLE", "role", as_text},
+    {"LAG", "lag_ms", as_duration},
+    {"LAG AGE", "lag_age_ms", as_duration},
+    {"TROUBLE", "trouble", as_text},
+    {0},
+};
+
 static void print_capacity(const json_t *capacities, FILE *out) {
     struct table table = table_with_columns(capacity_columns);
     for (size_t i = 0; i < json_array_size(capacities); i++) {
@@ -247,6 +257,9 @@ void view_service(const json_t *document, FILE *out) {
     view_line(document, "sentence", out);
     print_concerns(document, field_text(document, "name"), out);
     print_set(document, out);
+    if (json_array_size(json_object_get(document, "databases")) > 0) {
+        table_show(table_of(database_columns, document, "databases"), out);
+    }
     if (json_array_size(json_object_get(document, "capacity")) > 0) {
         print_capacity(json_object_get(document, "capacity"), out);
     }

@@ -128,6 +128,14 @@ static DEFINE_TABLE(suspect_command_table, MEMBER(suspect), suspect_command,
     ROW_NUMBER(MEMBER(suspect), region, REGION_MAX - 1),
 );
 
+static DEFINE_TABLE(database_finding_table, struct database_finding, database_finding,
+    ROW_ENUM(struct database_finding, role, DATABASE_ROLE_COUNT),
+    ROW_BOOL(struct database_finding, has_obstacle),
+    ROW_BOOL(struct database_finding, can_hand_over),
+    ROW_ANY(struct database_finding, lag_ms),
+    ROW_ANY(struct database_finding, lag_age_ms),
+);
+
 static DEFINE_TABLE(note_table, struct command_note, note_command,
     ROW_NUMBER(struct command_note, service, SERVICE_MAX - 1),
     ROW_INDEX(struct command_note, suspect_index),
@@ -150,6 +158,7 @@ static DEFINE_TABLE(decide_table, struct command_decide, decide_command,
     ROW_PLACES(struct command_decide, gates, gate_reading_table),
     ROW_MESSAGE(struct command_decide, plan, plan_table),
     ROW_MESSAGE(struct command_decide, mongo, mongo_view_table),
+    ROW_PLACES(struct command_decide, databases, database_finding_table),
 );
 
 static DEFINE_TABLE(step_command_table, struct command_step, step_command,
@@ -185,6 +194,7 @@ static DEFINE_TABLE(move_command_table, struct command_move, move_command,
     ROW_MESSAGE(struct command_move, plan, plan_table),
     ROW_MESSAGE(struct command_move, mongo, mongo_view_table),
     ROW_BOOL(struct command_move, overrules),
+    ROW_PLACES(struct command_move, databases, database_finding_table),
 );
 
 static DEFINE_TABLE(override_command_table, struct command_override, override_command,

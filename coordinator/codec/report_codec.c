@@ -97,6 +97,17 @@ static DEFINE_TABLE(url_finding_table, struct url_finding, url_finding,
     ROW_NUMBER(struct url_finding, address, RECORD_VALUE_SIZE),
 );
 
+static DEFINE_TABLE(database_reading_table, struct database_reading, database_reading,
+    ROW_ENUM(struct database_reading, role, DATABASE_ROLE_COUNT),
+    ROW_INDEX(struct database_reading, began_index),
+    ROW_TIME(struct database_reading, age_ms),
+    ROW_ANY(struct database_reading, followers),
+    ROW_BOOL(struct database_reading, has_lag),
+    ROW_TIME(struct database_reading, lag_ms),
+    ROW_TIME(struct database_reading, lag_age_ms),
+    ROW_TEXT(struct database_reading, obstacle),
+);
+
 DEFINE_TABLE(report_opinion_table, struct report_opinion, observed_opinion,
     ROW_ENUM(struct report_opinion, value, OPINION_VALUE_COUNT),
     ROW_INDEX(struct report_opinion, first_index),
@@ -112,6 +123,7 @@ DEFINE_TABLE(report_opinion_table, struct report_opinion, observed_opinion,
     ROW_NUMBER(struct report_opinion, errors_day_percent, 100),
     ROW_PLACES(struct report_opinion, public_url, url_finding_table),
     ROW_BOOL(struct report_opinion, began_unseen),
+    ROW_PLACES(struct report_opinion, databases, database_reading_table),
     ROW_BOOL(struct report_opinion, fails_alone),
 );
 

@@ -15,6 +15,7 @@ config_dep = declare_dependency(
     'schedule_text.c',
     'secret.c',
     'spec/backups.c',
+    'spec/databases.c',
     'spec/capacity.c',
     'spec/check.c',
     'spec/cross.c',

@@ -72,6 +72,11 @@ static bool is_before_switch(const struct step *step) {
     return step->kind == STEP_BEFORE_SWITCH;
 }
 
+static bool is_writable(const struct step *step) {
+    return step->kind == STEP_WRITABLE;
+}
+
+static const struct step_guard of_writable = {"writable", is_writable};
 static const struct step_guard of_runbook = {"before_switch", is_before_switch};
 static const struct step_guard of_latch = {"latch", step_is_latch};
 static const struct step_guard of_lease = {"lease", is_lease};
@@ -93,6 +98,7 @@ const struct step_transition step_transitions[] = {
      "the wait for ready copies in the new region begins"},
     {STEP_WAITING, ON_INTENT, STEP_INTENDED, CLASS_WAIT, &of_runbook,
      "the runbook's run begins, and counts as a promotion"},
+    {STEP_WAITING, ON_INTENT, STEP_INTENDED, CLASS_WAIT, &of_writable, "the nodes read again"},
     {STEP_WAITING, ON_SWITCH, STEP_DONE, CLASS_ENTRY, NULL, "the log entry itself is the change"},
     {STEP_WAITING, ON_CLOSING, STEP_CLOSING, CLASS_BURN, NULL,
      "an older epoch's fence is burnt: replaced, so that its requests fail"},
@@ -104,6 +110,7 @@ const struct step_transition step_transitions[] = {
      "no region can hold an old lease any more"},
     {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_WAIT, &of_capacity,
      "enough copies are ready, or a failover gains nothing by waiting longer"},
+    {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_WAIT, &of_writable, "each database is primary"},
     {STEP_INTENDED, ON_DONE, STEP_DONE, CLASS_WAIT, &of_runbook, "the run is done"},
     {STEP_INTENDED, ON_UNKNOWN, STEP_UNKNOWN, CLASS_WAIT, &of_runbook,
      "the run has stopped or was aborted: a failover goes on, a switchover ends"},

@@ -4,6 +4,7 @@ core_sources = files(
   'calendar.c',
   'capacity.c',
   'clocks.c',
+  'database.c',
   'debts.c',
   'early_raise.c',
   'execution.c',

@@ -126,12 +126,28 @@ const char *gate_result_text(enum gate_result result) {
 }
 
 bool gate_is_skippable(enum gate gate) {
-    return gate != GATE_MONGO_MEMBER && gate != GATE_MONGO_MAJORITY;
+    return gate != GATE_MONGO_MEMBER && gate != GATE_MONGO_MAJORITY && gate != GATE_DATABASE_SOURCE;
 }
 
-bool gate_is_of_set(enum gate gate) {
-    return gate == GATE_REPLICATION_LAG ||
+static bool is_of_watched(enum gate gate) {
+    return gate == GATE_DATABASE_TARGET || gate == GATE_DATABASE_SOURCE;
+}
+
+bool gate_is_of_database(enum gate gate) {
+    return gate == GATE_REPLICATION_LAG || is_of_watched(gate) ||
            (gate >= GATE_MONGO_MEMBER && gate <= GATE_MONGO_VERSIONS);
+}
+
+bool gate_applies(enum gate gate, const struct gate_reading *reading) {
+    return reading->result != GATE_NOT_APPLICABLE && (!is_of_watched(gate) || reading->limit != 0);
+}
+
+void gates_copy_for_log(struct gate_reading to[GATE_COUNT],
+                        const struct gate_reading from[GATE_COUNT]) {
+    for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
+        bool is_empty = is_of_watched(gate) && !gate_applies(gate, &from[gate]);
+        to[gate] = is_empty ? (struct gate_reading){.limit = 0} : from[gate];
+    }
 }
 
 enum gate_unit gate_unit(enum gate gate) {

@@ -45,7 +45,7 @@ static const char *number_suffix(uint32_t index) {
 }
 
 _Static_assert(ZONE_MAX <= 8 && DEBT_MAX <= 8, "each zone and debt has a suffix");
-_Static_assert(1 + DEBT_MAX + ZONE_MAX + 2 + 5 + CAPACITY_MAX + 1 <= STEP_MAX,
+_Static_assert(1 + DEBT_MAX + ZONE_MAX + 2 + 6 + CAPACITY_MAX + 1 <= STEP_MAX,
                "every derived plan fits");
 
 /* Appends a step such as "scale-app" or "lower-app" for each capacity in the bitmask. */
@@ -376,6 +376,9 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
     }
     if (has_before_switch(state, service, kind, to)) {
         before |= add_before_switch(kind, before | lease, ret);
+        if (spec->database_count > 0) {
+            before |= add_step(ret, STEP_WRITABLE, "", NONE_INDEX, before | lease);
+        }
     }
     if (readmits) {
         (void)add_on_set(ret, STEP_READMIT, before);
@@ -511,13 +514,16 @@ static bool needs_are_sound(const struct plan *plan, const struct plan_facts *fa
         }
         if (stage == STAGE_SWITCH && !needs_all(needs, holding_switch)) {
             /* The switch must wait for the fences, the end of the old lease, the test write and
-             * `before_switch`. */
+             * `before_switch`, and for `writable`. */
             return false;
         }
         if (stage == STAGE_DATA && !needs_all(needs, steps[STEP_LEASE])) {
             return false;
         }
         if (plan->steps[i].kind == STEP_WRITE && !needs_all(needs, steps[STEP_PROMOTE])) {
+            return false;
+        }
+        if (plan->steps[i].kind == STEP_WRITABLE && !needs_all(needs, steps[STEP_BEFORE_SWITCH])) {
             return false;
         }
         if (plan->steps[i].kind == STEP_BEFORE_SWITCH) {
@@ -641,6 +647,8 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
            facts.targets[STEP_LOWER] == (stands_by ? capacity_target_bits(spec, true) : 0) &&
            (facts.steps[STEP_READMIT] != 0) == readmits &&
            (facts.steps[STEP_BEFORE_SWITCH] != 0) == has_before_switch(state, service, kind, to) &&
+           (facts.steps[STEP_WRITABLE] != 0) ==
+               (facts.steps[STEP_BEFORE_SWITCH] != 0 && spec->database_count > 0) &&
            (facts.steps[STEP_LEASE] != 0) ==
                (!stands_by && lease_must_run_out(state, service, to)) &&
            (waived || facts.targets[STEP_SETTLE] == (stands_by ? 0 : all_debts)) &&

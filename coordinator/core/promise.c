@@ -49,6 +49,7 @@ struct promise_times promise_times_of_spec(const struct spec_service *spec, uint
     ms[PART_LEASE] = spec->policy.lease_ms + spec->policy.lease_ms / 100;
     ms[PART_PROMOTION] =
         spec->mongo.used ? step_kinds[STEP_PROMOTE].usual_ms + step_kinds[STEP_WRITE].usual_ms : 0;
+    ms[PART_PROMOTION] += spec->database_count > 0 ? step_kinds[STEP_WRITABLE].usual_ms : 0;
     ms[PART_RUNBOOK] = spec->before_switch[0] != '\0' ? PROMISE_UNKNOWN : 0;
     ms[PART_COPIES] = spec->capacity_count > 0 ? PROMISE_UNKNOWN : 0;
     ms[PART_SWITCH] = SWITCH_MS;

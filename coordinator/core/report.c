@@ -1,5 +1,5 @@
-/* Copies and clears a node's report (struct report in core/policy.h). The struct is large and
- * mostly empty, so these functions touch only the entries of the services that are in use. */
+/* Finds, copies and clears a node's report (struct report in core/policy.h). The struct is large
+ * and mostly empty, so these functions touch only the entries of the services that are in use. */
 #include <stddef.h>
 #include <string.h>
 
@@ -24,4 +24,16 @@ void report_clear(struct report *report) {
     memset(report->windows, 0, count * sizeof report->windows[0]);
     memset(report->opinions, 0, count * sizeof report->opinions[0]);
     memset(report->mongo, 0, count * sizeof report->mongo[0]);
+}
+
+const struct report *policy_current_report(const struct state *state,
+                                           const struct policy_input *input, uint32_t node,
+                                           uint64_t *ret_late_ms) {
+    const struct report *report = input->reports[node];
+    if (report == NULL || report->spec_index != state->spec_index ||
+        input->now_ms < input->received_ms[node]) {
+        return NULL;
+    }
+    *ret_late_ms = input->now_ms - input->received_ms[node];
+    return *ret_late_ms <= REPORT_EXPIRE_MS ? report : NULL;
 }

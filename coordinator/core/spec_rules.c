@@ -335,6 +335,14 @@ static const char *public_url_rule(const struct spec_public_url *url) {
     return is_in_range ? NULL : "a public URL's statuses or standby are out of range";
 }
 
+static const char *databases_rule(const struct spec_service *service) {
+    if (service->database_count > DATABASE_MAX) {
+        return "a service has too many databases";
+    }
+    bool is_promoted = service->database_count == 0 || service->before_switch[0] != '\0';
+    return is_promoted ? NULL : "a service has databases, but no before_switch";
+}
+
 static const char *backups_rule(const struct spec_service *service) {
     if (service->backup_count > BACKUP_MAX) {
         return "a service has too many backups";
@@ -414,6 +422,7 @@ static const char *service_rule(const struct spec *spec, const struct spec_servi
     broken = broken != NULL ? broken : latch_rule(spec, service);
     broken = broken != NULL ? broken : mongo_rule(service);
     broken = broken != NULL ? broken : capacity_rule(service);
+    broken = broken != NULL ? broken : databases_rule(service);
     broken = broken != NULL ? broken : backups_rule(service);
     broken = broken != NULL ? broken : public_url_rule(&service->public_url);
     broken = broken != NULL ? broken : runbooks_rule(spec, service);

@@ -30,6 +30,7 @@ driver_needs_dep = declare_dependency(
   link_with: static_library(
     'driver_needs',
     'needs.c',
+    'secret_variables.c',
     driver_needs_sources,
     include_directories: [include_directories('include', 'aws'), config_private_include],
     dependencies: [base_dep, core_dep, config_dep, aws_dep],

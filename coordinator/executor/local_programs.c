@@ -17,7 +17,7 @@
 #include "executor/runs.h"
 #include "program/program.h"
 #include "program_errands.h"
-#include "secret_variables.h"
+#include "driver/secret_variables.h"
 
 /* A report waits so long for the first news of a program (local_programs_hold_report). */
 #define HOLD_REPORT_MS 1000

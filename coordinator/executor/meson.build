@@ -12,7 +12,6 @@ executor_sources = files(
   'run_programs.c',
   'run_work.c',
   'runs.c',
-  'secret_variables.c',
   'set_steps.c',
   'steps.c',
   'task.c',

@@ -16,12 +16,26 @@
 #include "driver/zone_records.h"
 #include "test_point.h"
 
-/* --- steps that send nothing and only wait: `lease` and `capacity` --- */
+/* --- steps that send nothing and only wait: `lease`, `capacity` and `writable` --- */
+
+static void await_databases(struct task *task, uint32_t service) {
+    const struct executor_options *options = &task->executor->options;
+    task_begin(task);
+    if (options->is_writable(options->context, service, task->trouble)) {
+        task_propose_outcome(task, service, STEP_DONE, "");
+    } else {
+        task_end(task, TASK_WAIT_MS);
+    }
+}
 
 void task_outlast(struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     if (task_step(task, service)->kind == STEP_CAPACITY) {
         task_await_capacity(task, service);
+        return;
+    }
+    if (task_step(task, service)->kind == STEP_WRITABLE) {
+        await_databases(task, service);
         return;
     }
     uint64_t wait_ms = executor->options.lease_wait_ms(executor->options.context, service);

@@ -127,6 +127,7 @@ void node_send_report(struct noctuad *node) {
     local_programs_report(&node->programs, report);
     observer_report(&node->observer, report);
     url_watch_add_to_report(node->url_watch, report);
+    database_watch_add_to_report(node->database_watch, report);
     replica_send_report(node->replica, report);
 }
 

@@ -65,6 +65,8 @@ void node_begin_pollers(struct noctuad *node) {
           .feature = FEATURE_ZONE_REHEARSALS}},
         /* Tests a zone when an admin asks for that. */
         {POLLER(node->selftest), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
+        /* Reads the roles and positions of the watched databases. */
+        {POLLER(node->database_watch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED}},
         /* Requests each service's `public_url` in each of its regions. */
         {POLLER(node->url_watch),
          {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .feature = FEATURE_PUBLIC_URL}},

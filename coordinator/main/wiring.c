@@ -10,6 +10,7 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "explain/databases.h"
 #include "explain/preview.h"
 
 /* --- callbacks of the leader's workers --- */
@@ -64,6 +65,16 @@ static bool plan_for_run(void *context, const struct run *run, struct command_mo
 static uint64_t lease_wait_ms(void *context, uint32_t service) {
     const struct noctuad *node = context;
     return leases_wait_ms(&node->leases, node->state, service, clock_boottime_ms(node->clock));
+}
+
+static bool is_writable(void *context, uint32_t service, char why[REASON_SIZE]) {
+    struct facts facts;
+    char text[CONCERN_TEXT_SIZE] = "";
+    node_facts(context, &facts);
+    bool is = databases_are_writable(&facts, service, text);
+    (void)snprintf(why, REASON_SIZE, "%.*s", REASON_SIZE - 1, text);
+    (void)text_clean(why);
+    return is;
 }
 
 static bool send_run_message(void *context, const struct run *run, runs_message_sent_cb on_told,
@@ -394,6 +405,7 @@ static void start_pollers(struct noctuad *node) {
     node->rehearsal_watch = rehearsal_watch_create(&options, node->config.inspect.rehearses);
     node->selftest = selftest_create(&options);
     node->url_watch = url_watch_create(&options, &urls);
+    node->database_watch = database_watch_create(&options, &node->config, on_program_news);
     node->served_watch = served_watch_create(&options, &urls, node->url_watch, node->name_watch);
     node->observer.cloudwatch = cloudwatch_checks_create(&options, node->aws, node->entropy);
     node->backup_watch = backup_watch_create(&options, node->aws);
@@ -418,6 +430,7 @@ static void start_workers(struct noctuad *node) {
         .proposer = proposer,
         .tick_proposed_ms = tick_proposed_ms,
         .lease_wait_ms = lease_wait_ms,
+        .is_writable = is_writable,
         .context = node,
     };
     struct runs_options runs = {

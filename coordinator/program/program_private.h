@@ -52,6 +52,14 @@ const char *head_read(const char *bytes, size_t size_bytes, uint16_t own_machine
  * own arguments follow. */
 enum { RUNNER_ID = 1, RUNNER_DATA, RUNNER_TIMEOUT_MS, RUNNER_PROGRAM };
 
+/* start.c: starts a process in a session of its own, with the request's environment. `fds` become
+ * its descriptors 0 to 3. Where one is -1, a standard stream is /dev/null, and descriptor 3 is
+ * closed. posix_spawn copies no memory, and returns once the other executable has begun. Returns 0
+ * or errno. */
+#define SPAWN_FD_COUNT (RUNNER_RECORD_FD + 1)
+int program_spawn(const struct program_request *request, const char *path, char *const *arguments,
+                  const int fds[SPAWN_FD_COUNT], pid_t *ret_pid);
+
 /* record.c: what is kept of one program, as a JSON object in DATA/programs/ID, with '~' for '/'.
  * The runner holds the file locked for as long as it lives. */
 struct record {

@@ -115,17 +115,32 @@ static pid_t *reap_runners(void) {
     return place;
 }
 
-/* posix_spawn copies no memory, and returns once the other executable has begun. Returns 0 or
- * errno. */
-static int launch_runner(char *const *arguments, char *const *environment, int record,
-                         pid_t *ret_pid) {
+static int arrange_files(posix_spawn_file_actions_t *files, const int fds[SPAWN_FD_COUNT]) {
+    bool is_runner = fds[RUNNER_RECORD_FD] >= 0;
+    int failure = is_runner ? 0 : posix_spawn_file_actions_addchdir_np(files, "/");
+    for (int fd = SPAWN_FD_COUNT - 1; fd >= 0 && failure == 0; fd--) {
+        failure = fds[fd] >= 0 ? posix_spawn_file_actions_adddup2(files, fds[fd], fd) : 0;
+    }
+    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO && failure == 0; fd++) {
+        failure =
+            fds[fd] < 0 ? posix_spawn_file_actions_addopen(files, fd, "/dev/null", O_RDWR, 0) : 0;
+    }
+    return failure != 0
+               ? failure
+               : posix_spawn_file_actions_addclosefrom_np(files, RUNNER_RECORD_FD + is_runner);
+}
+
+int program_spawn(const struct program_request *request, const char *path, char *const *arguments,
+                  const int fds[SPAWN_FD_COUNT], pid_t *ret_pid) {
     static const short flags = POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK;
+    struct environment environment;
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
     sigset_t none, all;
     (void)sigemptyset(&none);
     (void)sigfillset(&all); /* or the program would inherit the signals that are ignored here */
-    int failure = posix_spawn_file_actions_init(&files);
+    int failure =
+        make_environment(request, &environment) ? posix_spawn_file_actions_init(&files) : E2BIG;
     if (failure != 0) {
         return failure;
     }
@@ -133,16 +148,9 @@ static int launch_runner(char *const *arguments, char *const *environment, int r
     (void)posix_spawnattr_setflags(&attributes, flags);
     (void)posix_spawnattr_setsigmask(&attributes, &none);
     (void)posix_spawnattr_setsigdefault(&attributes, &all);
-    failure = posix_spawn_file_actions_adddup2(&files, record, RUNNER_RECORD_FD);
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO && failure == 0; fd++) {
-        failure = posix_spawn_file_actions_addopen(&files, fd, "/dev/null", O_RDWR, 0);
-    }
+    failure = arrange_files(&files, fds);
     if (failure == 0) {
-        failure = posix_spawn_file_actions_addclosefrom_np(&files, RUNNER_RECORD_FD + 1);
-    }
-    if (failure == 0) {
-        failure =
-            posix_spawn(ret_pid, "/proc/self/exe", &files, &attributes, arguments, environment);
+        failure = posix_spawn(ret_pid, path, &files, &attributes, arguments, environment.all);
     }
     (void)posix_spawnattr_destroy(&attributes);
     (void)posix_spawn_file_actions_destroy(&files);
@@ -154,14 +162,12 @@ static enum error_code start(const struct program_request *request, struct comma
     char timeout[32];
     char *arguments[RUNNER_PROGRAM + PROGRAM_WORD_MAX + 1] = {
         (char *)RUNNER_NAME, (char *)request->id, (char *)request->data, timeout, command->path};
-    struct environment environment;
+    const int fds[SPAWN_FD_COUNT] = {-1, -1, -1, record};
     (void)snprintf(timeout, sizeof timeout, "%" PRIu32, request->timeout_ms);
     for (size_t i = 1; command->words[i - 1] != NULL; i++) {
         arguments[RUNNER_PROGRAM + i] = command->words[i];
     }
-    int failure = make_environment(request, &environment)
-                      ? launch_runner(arguments, environment.all, record, ret_runner)
-                      : E2BIG;
+    int failure = program_spawn(request, "/proc/self/exe", arguments, fds, ret_runner);
     return failure == 0 ? ERROR_OK
                         : error_set(error, ERROR_UNAVAILABLE, "%s can't be started: %s",
                                     command->words[0], strerror(failure));

@@ -41,6 +41,8 @@ services:
       uri: mongodb://db-e1.nocturnal.com,db-w1.nocturnal.com,db-x1.nocturnal.com/?replicaSet=rs0&tls=true
       credentials: file:mongo
       write_check: nocturnal.noctua
+    databases:                 # together, these two limits stay within the RPO
+      redis: {program: redis.sh status, max_lag: 30m, max_lag_age: 30m}
     dns:
       zone: Z1234567890ABC
       latch: {us-west-2: nocturnal-latch-usw2}   # Route 53 takes no changes while us-east-1 is down

@@ -23,7 +23,8 @@ def run_ctl(group, *arguments, **options):
 def make_group(directory, variant, world):
     """With a test world, the nodes ask the world's name server; without one, those of the zone."""
     # Real servers take so much of the processor that the tests' short timeout could cause elections.
-    raft = {"heartbeat": "100ms", "election": "1s"} if variant.real_servers or variant.real_dns else {}
+    is_busy = variant.real_servers or variant.real_dns or variant.postgres
+    raft = {"heartbeat": "100ms", "election": "1s"} if is_busy else {}
     group = noctua.Group(directory / "group", world, cluster="nocturnal-demo")
     for node in group.nodes.values():
         node.wrapper = noctua.ENDS_WITH_US

@@ -174,7 +174,7 @@ class Site:
     def __init__(self, directory, variant, running, backend_url=None):
         self.directory = directory
         running.enter_context(balancers.records_on_loopback())
-        self.plays_backend = not variant.real_servers and not variant.sick_percent
+        self.plays_backend = not (variant.real_servers or variant.sick_percent or variant.postgres)
         arguments = ReplicaSet.ARGUMENTS + Deployment.ARGUMENTS if self.plays_backend else ()
         self.world = noctua.World(directory / "world", arguments=arguments + ControlPlane.ARGUMENTS)
         self.world.process.arguments[:0] = noctua.ENDS_WITH_US
@@ -194,7 +194,7 @@ class Site:
 
     def spec(self, variant, confirm, extra):
         spec = self.group.spec_text(confirm=confirm, mode=variant.mode, extra=self.public_url() + extra)
-        if variant.real_servers:  # they share the processor with the checks
+        if variant.real_servers or variant.postgres:  # they share the processor with the checks
             spec = spec.replace("interval: 200ms", "interval: 500ms").replace("timeout: 150ms", "timeout: 450ms")
         return latch.in_spec(spec) if self.has_latch else spec
 

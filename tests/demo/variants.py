@@ -3,13 +3,15 @@
 from typing import NamedTuple
 
 # The value that turns each variable on. Other values are ignored: a shell may use these names for something else.
-SWITCHES = {"DNS": "real", "MODE": "observe", "CONTROL_PLANE": "dead", "REAL": "1", "KEEP": "1"}
+SWITCHES = {"DNS": "real", "MODE": "observe", "CONTROL_PLANE": "dead", "REAL": "1", "KEEP": "1", "DB": "postgres"}
 SICK_PERCENTS = range(25, 91)
 IGNORED_WHEN_SICK = ("MODE", "CONTROL_PLANE", "REAL")
 CONFLICTS = [
     ("DNS", "CONTROL_PLANE", "that control plane is Route 53's, and the real name servers don't use Route 53"),
     ("DNS", "SICK", "the service that fails some of its requests is simulated"),
     ("MODE", "CONTROL_PLANE", "the latch acts only in a move"),
+    *(("DB", other, "the demo of PostgreSQL has no variants") for other in ("SICK", "DNS", "MODE",
+                                                                          "CONTROL_PLANE", "REAL")),
 ]
 
 
@@ -19,6 +21,7 @@ class Variant(NamedTuple):
     real_servers: bool
     control_plane_dies: bool
     sick_percent: int  # 0: the region dies
+    postgres: bool
     keep: bool
     notes: list  # a sentence for each variable that is ignored
 
@@ -44,4 +47,4 @@ def choose(environment):
                              "Leave one of them out.")
     return Variant(mode=chosen.get("MODE", "auto"), real_dns="DNS" in chosen, real_servers="REAL" in chosen,
                    control_plane_dies="CONTROL_PLANE" in chosen, sick_percent=int(chosen.get("SICK", 0)),
-                   keep="KEEP" in chosen, notes=notes)
+                   postgres="DB" in chosen, keep="KEEP" in chosen, notes=notes)

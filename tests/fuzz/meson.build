@@ -41,6 +41,7 @@ fuzz_targets = {
   'command': {'message': 'batch'},
   'config': {},
   'credential': {'dependencies': jansson_dep},
+  'database': {'dependencies': watch_dep},
   'entry': {'dependencies': replica_dep},
   'fence': {},
   'frame': {},

@@ -204,7 +204,9 @@ def running(directory, receiver, confirm="1h", armed_by_hand=True, tools=None, s
         group = stack.enter_context(running_group(directory / "group", world, platform.install))
         fronts.give_ca(group)
         group.wait_for_level()
-        group.apply_spec(spec_on_loopback(world, replica_set, fronts, front_url, receiver, confirm))
+        spec = spec_on_loopback(world, replica_set, fronts, front_url, receiver, confirm)
+        has_redis = "REDIS_HOSTS" in settings
+        group.apply_spec(spec if has_redis else re.sub(r" +databases:.*\n.*\n", "", spec))
         noctua.wait_until(lambda: knows_all(group), 40, "the set is known")
         group.adopt()
         group.wait_for_health()
@@ -214,4 +216,6 @@ def running(directory, receiver, confirm="1h", armed_by_hand=True, tools=None, s
             latch.arm(world, latch.make_named_checks(world), secondary=EAST)
             latch.prepare(group, directory)
         noctua.wait_until(lambda: capacity(group)["wanted"] == 4, 20, "the peak is committed")
+        noctua.wait_until(lambda: all(row["lag_ms"] is not None for row in group.detail()["databases"]), 30,
+                          "the lag of Redis is known")
         yield platform

@@ -78,6 +78,7 @@ sim_sources = files(
   'nights/score_faults.c',
   'nights/score_limits.c',
   'outside/clusters.c',
+  'outside/database.c',
   'outside/latch.c',
   'outside/pollers.c',
   'outside/runbooks.c',

@@ -3,6 +3,7 @@
 #define SIM_WORLD_H
 
 #include "outside/clusters.h"
+#include "outside/database.h"
 #include "core/command.h"
 #include "core/spec.h"
 #include "judge/judge.h"
@@ -77,6 +78,7 @@ struct sim_options {
     bool small;             /* three nodes, one service, one zone */
     bool of_set;            /* the replica set fails, its majority too, and hardly anything else */
     uint32_t with;          /* bits of the features that each world has */
+    bool no_databases;      /* the feature `databases` is never drawn */
     bool wild;              /* no world is calm */
     bool without_standings; /* the judge doesn't compare standings with its count of the votes */
     bool has_random_rule;   /* random_rule.h */
@@ -154,6 +156,7 @@ struct sim {
     struct sim_ledger ledgers[WORLD_SERVICE_MAX];
     struct judged *judged;
     struct sim_store stores[WORLD_SERVICE_MAX];
+    struct sim_database databases[WORLD_SERVICE_MAX];
     struct sim_truth truth;
     struct sim_users users;
     struct random_rule random_rule;

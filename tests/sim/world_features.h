@@ -31,7 +31,8 @@
     X(TWO_ZONES, "two-zones", 33, NOTHING)                                                         \
     X(FIVE_NODES, "five-nodes", 20, NOTHING)                                                       \
     X(SETBACKS, "setbacks", 35, NOTHING)                                                           \
-    X(EARLY_RAISE, "early-raise", 25, CAPACITY)
+    X(EARLY_RAISE, "early-raise", 25, CAPACITY)                                                    \
+    X(DATABASES, "databases", 35, BEFORE_SWITCH)
 
 enum world_feature {
 #define X(name, word, percent, whole) WITH_##name,

@@ -147,9 +147,9 @@ void read_objectives(const struct service_reader *s, const struct yaml_node *nod
     s->places->rto = yaml_find(yaml_find(node, "api"), "rto");
     s->places->database_rto = yaml_find(database, "rto");
     s->places->rpo = yaml_find(database, "rpo");
-    if (!yaml_is_null(database) && !s->service->mongo.used) {
+    if (!yaml_is_null(database) && !spec_has_database(s->service)) {
         find_error_at_key(s->findings, database,
-                          "database: the service has no replica set (`mongo`)");
+                          "database: the service has no replica set (`mongo`) and no `databases`");
     }
 }
 

@@ -20,7 +20,7 @@
 extern const struct value_table spec_keys, spec_region_keys, spec_service_keys, spec_check_keys,
     spec_mongo_keys, spec_capacity_keys, spec_zone_keys, spec_record_keys, spec_policy_keys,
     spec_prometheus_keys, spec_cloudwatch_keys, spec_objective_keys, spec_runbook_keys,
-    spec_run_step_keys, spec_run_input_keys, spec_backup_keys;
+    spec_run_step_keys, spec_run_input_keys, spec_backup_keys, spec_database_keys;
 extern const struct value_table spec_public_url_keys;
 
 struct service_places {
@@ -141,6 +141,10 @@ void read_objectives(const struct service_reader *s, const struct yaml_node *nod
 void read_plan(const struct service_reader *s, const struct yaml_node *node);
 void read_capacity(const struct service_reader *s, const struct yaml_node *node);
 void read_backups(const struct service_reader *s, const struct yaml_node *node);
+void read_databases(const struct service_reader *s, const struct yaml_node *node);
+/* Checks `text`, a command line from `node`. With `has_inputs`, the command may name inputs. */
+void check_program(const struct service_reader *s, const struct yaml_node *node, const char *text,
+                   bool has_inputs);
 /* Must be called after read_capacity, because steps name capacities. Also reads the service's key
  * `before_switch`, which names a runbook. */
 void read_runbooks(const struct service_reader *s, const struct yaml_node *node);

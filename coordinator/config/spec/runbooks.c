@@ -309,21 +309,22 @@ static void check_capacity(const struct service_reader *s, const struct yaml_nod
     }
 }
 
-static void check_program(const struct service_reader *s, const struct yaml_node *node,
-                          const struct spec_runbook *runbook, const char *text) {
+void check_program(const struct service_reader *s, const struct yaml_node *node, const char *text,
+                   bool has_inputs) {
+    const char *key = node->key->text;
     char copy[URL_SIZE];
     char *words[URL_SIZE / 2];
     size_t count = 0;
     (void)TEXT_COPY(copy, text);
     if (!shell_words_split(copy, words, ARRAY_LENGTH(words), &count)) {
-        find_error(s->findings, node, "run: the command ends inside a quote or an escape");
+        find_error(s->findings, node, "%s: the command ends inside a quote or an escape", key);
     } else if (count == 0) {
-        find_error(s->findings, node, "run: there is no program");
+        find_error(s->findings, node, "%s: there is no program", key);
     } else if (strchr(words[0], '/') != NULL || words[0][0] == '.') {
         find_error(s->findings, node,
-                   "run: '%.64s' is no name of a file in the node's directory `programs`",
+                   "%s: '%.64s' is no name of a file in the node's directory `programs`", key,
                    words[0]);
-    } else if (runbook->input_count > 0 && strchr(words[0], '$') != NULL) {
+    } else if (has_inputs && strchr(words[0], '$') != NULL) {
         find_error(s->findings, node,
                    "run: an input may be an argument, but not the program's name");
     }
@@ -355,7 +356,7 @@ static void read_work(const struct service_reader *s, const struct yaml_node *no
     } else if (step->kind == RUN_HTTP) {
         check_url(s, node, text);
     } else if (step->kind == RUN_PROGRAM) {
-        check_program(s, node, runbook, text);
+        check_program(s, node, text, runbook->input_count > 0);
     } else if (run_step_moves(step->kind)) {
         check_region(s, node, text);
     } else if (step->kind != RUN_APPROVE && step->kind != RUN_NOTIFY) {

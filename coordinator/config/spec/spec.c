@@ -38,6 +38,7 @@ void spec_print_reference(struct buffer *out) {
         {"`checks: NAME: prometheus:`", &spec_prometheus_keys},
         {"`checks: NAME: cloudwatch:`", &spec_cloudwatch_keys},
         {"`mongo:`", &spec_mongo_keys},
+        {"`databases: NAME:`", &spec_database_keys},
         {"`dns:`", &spec_zone_keys},
         {"`dns: records: NAME:`", &spec_record_keys},
         {"`public_url:`", &spec_public_url_keys},
@@ -97,6 +98,9 @@ static const struct value_row service_rows[] = {
     {"mongo", VALUE_OTHER,
      .doc = "the replica set that moves with the service; it is also a critical check",
      .table = &spec_mongo_keys},
+    {"databases", VALUE_OTHER,
+     .doc = "[other databases](../topics/databases.md), which `before_switch` promotes",
+     .table = &spec_database_keys, .by_name = true},
     {"dns", VALUE_OTHER, .doc = "zone and records; a list of several zones; or none",
      .table = &spec_zone_keys, .or_list = true},
     {"public_url", VALUE_OTHER,
@@ -252,6 +256,7 @@ static void read_service(struct spec_reader *reader, const struct yaml_node *nod
     read_home(&s, yaml_find(node, "home"));
     read_targets(&s, yaml_find(node, "targets"));
     read_mongo(&s, yaml_find(node, "mongo"));
+    read_databases(&s, yaml_find(node, "databases"));
     read_checks(&s, yaml_find(node, "checks"));
     read_dns(&s, yaml_find(node, "dns"));
     read_capacity(&s, yaml_find(node, "capacity"));

@@ -149,17 +149,19 @@ enum core_error check_overrides(const struct state *state, uint32_t service, uin
     return CORE_OK;
 }
 
-/* Recomputes the gates about the replica set from `view` (the nodes' merged observations of the
- * set, as the log entry carries them). Returns true if each gate passes or is skipped. These gates
+/* Recomputes the gates about the replica set and the watched databases, from what the log entry
+ * says of them (`view` and `findings`). Returns true if each gate passes or is skipped. These gates
  * apply to every move, whoever asked for it. See invariants 6 and 37
  * (docs/internals/protocol.md). */
-static bool replica_set_gates_pass(const struct state *state, uint32_t service, uint32_t to,
-                                   uint32_t skip, const struct mongo_view *view) {
+static bool database_gates_pass(const struct state *state, uint32_t service, uint32_t to,
+                                uint32_t skip, const struct mongo_view *view,
+                                const struct database_finding findings[DATABASE_MAX]) {
     struct gate_reading gates[GATE_COUNT];
     mongo_read_gates(&state->spec.services[service].mongo, view, to, gates);
+    database_read_gates(state, service, to, findings, gates);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         bool skipped = (skip & GATE_BIT(gate)) != 0 && gate_is_skippable((enum gate)gate);
-        if (gate_is_of_set((enum gate)gate) && gates[gate].result == GATE_FAIL && !skipped) {
+        if (gate_is_of_database((enum gate)gate) && gates[gate].result == GATE_FAIL && !skipped) {
             return false;
         }
     }
@@ -178,7 +180,7 @@ bool leaders_gates_pass(const struct state *state, const struct command_decide *
                          !level_has(c->mongo.feature_level, FEATURE_SET_SAFEGUARDS);
     return c->mongo.dead == 0 && c->mongo.readmit[0] == '\0' && !has_old_rules &&
            !mongo_is_old_side(&state->services[c->service], &c->mongo) &&
-           replica_set_gates_pass(state, c->service, c->to, 0, &c->mongo);
+           database_gates_pass(state, c->service, c->to, 0, &c->mongo, c->databases);
 }
 
 static bool is_within_bounds(const struct state *state, uint32_t service) {
@@ -464,7 +466,11 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
     bool is_old_side = state_has(state, FEATURE_OLD_SIDE_GATE) && mongo_is_old_side(s, &c->mongo);
     if (execution_kind_moves(c->kind) &&
         (is_old_side || !operator_gates_pass(state, service, to, c->skipped_gates) ||
-         !replica_set_gates_pass(state, service, to, c->skipped_gates, &c->mongo))) {
+         !database_gates_pass(state, service, to, c->skipped_gates, &c->mongo, c->databases))) {
+        return CORE_GATE;
+    }
+    if (c->kind == EXECUTION_SWITCHOVER &&
+        database_read_source_gate(state, service, c->databases).result == GATE_FAIL) {
         return CORE_GATE;
     }
     enum core_error error = check_overrides(state, service, to, c->skipped_gates);

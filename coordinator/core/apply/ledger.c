@@ -124,7 +124,8 @@ static void note_switch(const struct state *state, uint32_t service, struct outa
     outage->by_latch = false;
     outage->may_end_wall_ms = 0;
     for (uint32_t i = 0; i < s->execution.step_count; i++) {
-        if (s->execution.steps[i].kind == STEP_WRITE) {
+        if (s->execution.steps[i].kind == STEP_WRITE ||
+            s->execution.steps[i].kind == STEP_WRITABLE) {
             outage->writable_wall_ms = s->execution.steps[i].ended_wall_ms;
         }
     }

@@ -214,7 +214,7 @@ static uint32_t inapplicable_gates(const struct spec_mongo *mongo) {
 void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                       struct gate_reading gates[GATE_COUNT]) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if (gate_is_of_set((enum gate)gate)) {
+        if (gate_is_of_database((enum gate)gate)) {
             gates[gate] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
         }
     }

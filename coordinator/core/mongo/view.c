@@ -37,20 +37,13 @@ static bool config_is_newer(const struct mongo_facts *a, const struct mongo_fact
     return a->config_version > b->config_version;
 }
 
-/* Returns what the node has reported about the service's replica set, and sets *ret_late_ms to the
- * time since the report arrived. Returns NULL if there is no report, or if the report is about
- * another spec or older than REPORT_EXPIRE_MS. */
+/* Returns what the node's current report says about the service's replica set, or NULL. */
 static const struct mongo_facts *reported_set_facts(const struct state *state,
                                                     const struct policy_input *input,
                                                     uint32_t service, uint32_t node,
                                                     uint64_t *ret_late_ms) {
-    const struct report *report = input->reports[node];
-    if (report == NULL || report->spec_index != state->spec_index ||
-        input->now_ms < input->received_ms[node]) {
-        return NULL;
-    }
-    *ret_late_ms = input->now_ms - input->received_ms[node];
-    return *ret_late_ms <= REPORT_EXPIRE_MS ? &report->mongo[service] : NULL;
+    const struct report *report = policy_current_report(state, input, node, ret_late_ms);
+    return report == NULL ? NULL : &report->mongo[service];
 }
 
 static const struct mongo_member *find_member(const struct mongo_facts *facts,

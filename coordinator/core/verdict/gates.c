@@ -275,7 +275,10 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
         policy_merge_set_view(state, input, service, &seen);
         view = &seen;
     }
+    struct database_finding findings[DATABASE_MAX];
+    (void)database_find(state, input, service, to, findings);
     mongo_read_gates(&spec->mongo, view, to, gates);
+    database_read_gates(state, service, to, findings, gates);
     if (mongo_is_old_side(s, view)) {
         gates[GATE_MONGO_CONFIG] = make_gate_reading(false, GATE_CONFIG_OF_OLD_SIDE, 1);
         /* The nodes see the "old side": the members that a forced reconfiguration left out, running

@@ -349,7 +349,7 @@ static void propose_note(struct policy_round *r, uint32_t s, enum suspect_note n
                                               .note = note,
                                               .to = to,
                                               .failing_gates = failing};
-        memcpy(command->note.gates, gates, sizeof command->note.gates);
+        gates_copy_for_log(command->note.gates, gates);
         policy_merge_set_view(r->state, r->input, s, &command->note.mongo);
     }
 }
@@ -371,7 +371,8 @@ static struct command_decide *propose_move(struct policy_round *r, enum command_
     c->to = to;
     c->spec_index = r->state->spec_index;
     c->epoch = service->epoch + 1;
-    memcpy(c->gates, gates, sizeof c->gates);
+    gates_copy_for_log(c->gates, gates);
+    (void)database_find(r->state, r->input, s, to, c->databases);
     policy_merge_set_view(r->state, r->input, s, &c->mongo);
     if (policy_plan(r->state, s, EXECUTION_FAILOVER, to, 0, &c->mongo, &c->plan) != CORE_OK) {
         r->out->count--;

@@ -502,13 +502,14 @@ static void allow_from_answering(const struct judging *j) {
  * at once, without waiting for the destination. If the service has only a lease, the old region
  * keeps the lease until the destination is ready for the switch, in case the old region recovers.
  * An old region that was already failing many probes may have been voted down by chance, so while
- * its death is uncertain, it likewise keeps its lease and its database. */
+ * its death is uncertain, it likewise keeps its lease and its database, and no last resort is
+ * tried. */
 static void allow_from_lost(const struct judging *j) {
     uint32_t to = j->move->to;
-    bool may_be_alive =
-        j->is->now_ms < j->ruling->certain_ms && j->is->has_parts && !j->is->is_deprived;
+    bool is_uncertain = j->is->now_ms < j->ruling->certain_ms && !j->is->is_deprived;
+    bool may_be_alive = is_uncertain && j->is->has_parts;
     enum allowance meanwhile = j->is->promotes && !may_be_alive ? ALLOW_CUT_OVER : ALLOW_PREPARING;
-    if (is_voted_down(j, to) && !is_last_resort(j, to)) {
+    if (is_voted_down(j, to) && (is_uncertain || !is_last_resort(j, to))) {
         allow(j, meanwhile,
               ruling_excuses(j->ruling, to) ? REASON_RESTARTING : why_unsteady(j, to));
     } else if (!j->move->has_waited && !is_overdue(j, to)) {

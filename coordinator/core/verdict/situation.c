@@ -23,9 +23,11 @@
 #define DNS_STUCK_ATTEMPTS 3
 #define DNS_STUCK_MS 30000
 
-/* A step that changes the MongoDB replica set counts as failed if it has delayed the switch for
- * this long. The time is enough for three attempts to hand the primary over. */
+/* A step at the MongoDB replica set, or `writable`, counts as failed if it has delayed the switch
+ * for this long. The time is enough for three attempts to hand the primary over. */
 #define SET_STUCK_MS 90000
+/* A watched database gets this long to finish a promotion that a failed runbook has begun. */
+#define PROMOTION_MS 10000
 /* A move doesn't count on a member that lags by more than this, and by more than `max_lag`, to
  * acknowledge its majority write. */
 #define SET_BEHIND_MS 30000
@@ -38,11 +40,22 @@ struct reading {
     const struct service *s;
     const struct spec_service *spec;
     struct mongo_view view;
-    /* True if `view` lists the replica set's members, or if the service has no replica set. */
-    bool knows_set;
+    /* False if there is no reading of the replica set, or of one of the watched databases. */
+    bool knows_databases;
     bool zones_fail;
     bool is_step_of_run; /* a step of an open runbook run has ordered the last move */
 };
+
+/* Returns the rule's current time, which is that of a majority of the nodes' clocks. While no
+ * majority agrees, as just after an election, returns the time of the last ruling, so that no
+ * deadline passes. The time in the committed state is no substitute, because it jumps when a node
+ * with a wrong clock comes or goes. The result is never 0, which means "unused" in a ruling. */
+static uint64_t read_time_ms(const struct reading *r) {
+    struct clocks clocks;
+    clocks_read(r->state, r->input, &clocks);
+    uint64_t now_ms = clocks.agree ? clocks.wall_ms : r->s->ruling.time_ms;
+    return now_ms == 0 ? 1 : now_ms;
+}
 
 /* Whether the rule for moves must judge the service's last move. The move must have been opened at
  * feature level 5 or above, where that rule applies. It must also be open and not being cancelled,
@@ -93,6 +106,50 @@ static enum reason find_set_lack(const struct reading *r, uint32_t region, bool 
                                                                                     : REASON_NONE;
 }
 
+/* Whether the move's runbook has failed, or ended long ago, and later readings still show no
+ * primary in the destination. */
+static bool stays_read_only(const struct reading *r) {
+    const struct execution *execution = &r->s->execution;
+    const struct step *proof = execution_find_step(execution, STEP_WRITABLE);
+    if (proof == NULL || proof->phase != STEP_INTENDED) {
+        return false;
+    }
+    bool has_failed = execution_find_step(execution, STEP_BEFORE_SWITCH)->phase == STEP_UNKNOWN;
+    bool stays = false;
+    for (uint32_t d = 0; d < r->spec->database_count; d++) {
+        struct database_view view;
+        database_merge_view(r->state, r->input, r->service, d, &view);
+        const struct database_reading *there = &view.regions[execution->to];
+        stays =
+            stays || (there->began_index >= proof->start_index && there->role != DATABASE_PRIMARY);
+    }
+    return stays &&
+           read_time_ms(r) >= proof->started_wall_ms + (has_failed ? PROMOTION_MS : SET_STUCK_MS);
+}
+
+/* Returns the reason why the watched databases can't be promoted in the region, or REASON_NONE.
+ * Once a move has begun to promote them, only the result counts for its destination. */
+static enum reason find_watched_lack(const struct reading *r, uint32_t region,
+                                     bool is_destination) {
+    struct gate_reading gates[GATE_COUNT] = {{.result = GATE_PASS}};
+    struct database_finding findings[DATABASE_MAX];
+    if (is_destination && move_has_promoted(&r->s->execution)) {
+        return stays_read_only(r) ? REASON_FAILED : REASON_NONE;
+    }
+    (void)database_find(r->state, r->input, r->service, region, findings);
+    database_read_gates(r->state, r->service, region, findings, gates);
+    if (gates[GATE_DATABASE_TARGET].result == GATE_FAIL) {
+        return REASON_DATABASE;
+    }
+    return gates[GATE_REPLICATION_LAG].result == GATE_FAIL ? REASON_LAG : REASON_NONE;
+}
+
+static enum reason find_database_lack(const struct reading *r, uint32_t region,
+                                      bool is_destination) {
+    enum reason lack = find_set_lack(r, region, is_destination);
+    return lack != REASON_NONE ? lack : find_watched_lack(r, region, is_destination);
+}
+
 /* Returns the reason for the first gate that rules the region out as a destination, or REASON_NONE.
  * The region's health isn't tested here; rule.c judges that. */
 static enum reason find_failing_gate(const struct reading *r, uint32_t region,
@@ -114,10 +171,11 @@ static enum reason find_failing_gate(const struct reading *r, uint32_t region,
         !errors_region_is_better(r->state, r->service, region)) {
         return REASON_ERRORS; /* state_apply would refuse this destination */
     }
-    /* If there is no view of the replica set, as just after an election, don't rule out the open
+    /* If there is no reading of a database, as just after an election, don't rule out the open
      * move's destination. A missing reading must never cause a move to be ended, undone or
      * redirected. */
-    return is_destination && !r->knows_set ? REASON_NONE : find_set_lack(r, region, is_destination);
+    return is_destination && !r->knows_databases ? REASON_NONE
+                                                 : find_database_lack(r, region, is_destination);
 }
 
 /* Returns the percentage of failed probes in the region, as the median of the nodes' reports. A
@@ -216,8 +274,9 @@ static void read_steps(const struct execution *execution, uint64_t now_ms,
             is_wait_released = step->phase == STEP_RELEASED;
         } else if (step->kind == STEP_BEFORE_SWITCH) {
             move->awaits_runbook = !step_is_ended(step->phase);
-        } else if (step_kinds[step->kind].target == TARGET_SET && step->phase != STEP_WAITING &&
-                   !step_is_ended(step->phase) && !move->has_switched) {
+        } else if ((step_kinds[step->kind].target == TARGET_SET || step->kind == STEP_WRITABLE) &&
+                   step->phase != STEP_WAITING && !step_is_ended(step->phase) &&
+                   !move->has_switched) {
             move->has_failed = move->has_failed || now_ms >= step->started_wall_ms + SET_STUCK_MS;
         }
         move->has_failed =
@@ -316,11 +375,16 @@ static void read_move(const struct reading *r, struct situation *is) {
                             r->s->ruling.epoch != execution->epoch;
     is->has_lost_checks =
         move->has_switched && execution->to != is->users && skips_some_check(r, is->users);
-    is->cannot_return =
-        move->has_promoted && r->knows_set && find_set_lack(r, is->users, false) != REASON_NONE;
+    /* The runbook itself may restart the old region's watched databases. */
+    const struct step *runbook = execution_find_step(execution, STEP_BEFORE_SWITCH);
+    bool may_restart = runbook != NULL && runbook->phase != STEP_WAITING &&
+                       (!step_is_ended(runbook->phase) ||
+                        is->now_ms < runbook->ended_wall_ms + r->spec->policy.confirm_ms);
+    enum reason lack = (may_restart ? find_set_lack : find_database_lack)(r, is->users, false);
+    is->cannot_return = move->has_promoted && r->knows_databases && lack != REASON_NONE;
     const struct service_readings *readings = &r->input->readings[r->service];
     bool knows_dns = !readings->zones_are_unread || latch_leads_to(r, execution->to);
-    is->is_set_unread = !r->knows_set;
+    is->is_set_unread = !r->knows_databases;
     is->is_dns_unread = !knows_dns;
     is->approved = execution->approved_by[0] != '\0' ? execution->approved_to : is->approved;
 }
@@ -344,17 +408,6 @@ static bool is_set_behind(const struct reading *r, uint32_t skipped_gates) {
     }
     struct mongo_count count = mongo_count(facts, premise);
     return premise.lost != 0 && count.data_alive < count.data_need;
-}
-
-/* Returns the rule's current time, which is that of a majority of the nodes' clocks. While no
- * majority agrees, as just after an election, returns the time of the last ruling, so that no
- * deadline passes. The time in the committed state is no substitute, because it jumps when a node
- * with a wrong clock comes or goes. The result is never 0, which means "unused" in a ruling. */
-static uint64_t read_time_ms(const struct reading *r) {
-    struct clocks clocks;
-    clocks_read(r->state, r->input, &clocks);
-    uint64_t now_ms = clocks.agree ? clocks.wall_ms : r->s->ruling.time_ms;
-    return now_ms == 0 ? 1 : now_ms;
 }
 
 static void read_runs(struct reading *r, struct situation *is) {
@@ -396,7 +449,9 @@ void situation_read(const struct state *state, const struct policy_input *input,
                         .s = s,
                         .spec = &state->spec.services[service]};
     policy_merge_set_view(state, input, service, &r.view);
-    r.knows_set = !r.spec->mongo.used || r.view.facts.member_count > 0;
+    struct database_finding findings[DATABASE_MAX];
+    r.knows_databases = (!r.spec->mongo.used || r.view.facts.member_count > 0) &&
+                        database_find(state, input, service, NONE_INDEX, findings);
 
     r.zones_fail = input->readings[service].zones_fail;
 

@@ -1,9 +1,10 @@
 /* The metrics about what this node watches outside its own process: the other nodes, the backups in
- * S3, and the services' replica sets. metrics.c has all other metrics. */
+ * S3, and the services' databases. metrics.c has all other metrics. */
 #include <inttypes.h>
 
 #include "core/clocks.h"
 #include "explain/backups.h"
+#include "explain/databases.h"
 #include "explain/replica_set.h"
 #include "explain/words.h"
 #include "metrics_private.h"
@@ -194,6 +195,49 @@ static void render_sets(const struct facts *facts, struct buffer *out) {
     }
 }
 
+/* --- watched databases --- */
+
+static const struct gauge database_gauges[] = {
+    {"noctua_database_primary", "Whether a database is read as primary; no sample: unknown."},
+    {"noctua_database_lag_seconds", "How far a database is behind; no sample: unknown."},
+};
+
+static void sample_database(const struct facts *facts, uint32_t s, uint32_t d, bool of_lag,
+                            struct buffer *out) {
+    const struct spec *spec = &facts->state->spec;
+    struct database_view view;
+    facts_view_database(facts, s, d, &view);
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        const struct database_reading *reading = &view.regions[r];
+        if (of_lag ? !reading->has_lag : !database_answers(reading->role)) {
+            continue;
+        }
+        buffer_append_format(out, "%s{service=\"%s\",database=\"%s\",region=\"%s\"} ",
+                             database_gauges[of_lag].name, spec->services[s].name,
+                             spec->services[s].databases[d].name, spec->regions[r].name);
+        if (of_lag) {
+            metrics_end_sample(out, reading->lag_ms);
+        } else {
+            buffer_append_format(out, "%d\n", reading->role == DATABASE_PRIMARY);
+        }
+    }
+}
+
+static void render_databases(const struct facts *facts, bool of_lag, struct buffer *out) {
+    const struct spec *spec = &facts->state->spec;
+    bool has_family = false;
+    for (uint32_t s = 0; s < spec->service_count; s++) {
+        for (uint32_t d = 0; d < spec->services[s].database_count; d++) {
+            if (!has_family) {
+                metrics_family(out, database_gauges[of_lag].name, "gauge",
+                               database_gauges[of_lag].help);
+                has_family = true;
+            }
+            sample_database(facts, s, d, of_lag, out);
+        }
+    }
+}
+
 void metrics_render_watched(const struct facts *facts, struct buffer *out) {
     render_links(facts, out);
     render_clocks(facts, out);
@@ -201,4 +245,6 @@ void metrics_render_watched(const struct facts *facts, struct buffer *out) {
         render_backup_gauge(facts, gauge, out);
     }
     render_sets(facts, out);
+    render_databases(facts, false, out);
+    render_databases(facts, true, out);
 }

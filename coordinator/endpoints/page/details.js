@@ -84,6 +84,14 @@ function replicaSetSection(set) {
             set.left_out.length > 0 && `Left out of the set: ${set.left_out.join(", ")}.`], " "))));
 }
 
+/** @param {Database} database */
+function databaseRow({ name, region, role, active, lag_ms: lag }) {
+    const isWell = role === (active ? "primary" : "standby") && lag !== null;
+    return tag("li.pair",
+        tag("div", marked(isWell ? active ? "well" : "idle" : "bad", name), note(region)),
+        tag("div", role, note(role !== "primary" && (lag === null ? "lag not known" : `${duration(lag)} behind`))));
+}
+
 /** @param {Capacity} capacity */
 function capacityRow(capacity) {
     return tag("li",
@@ -125,6 +133,7 @@ function lastMoveSection(operation, now) {
 /** @param {Details} details @param {Service} service @param {Group} group */
 export function detailSections(details, service, group) {
     const now = Date.parse(details.wall_at);
+    const databases = details.databases ?? []; // an older leader sends none
     const movesWell = service.operation !== null &&
         !group.concerns.some((concern) => concern.service === service.name && concern.level === "now");
     return [
@@ -135,6 +144,7 @@ export function detailSections(details, service, group) {
                 opinionsSection(details),
                 gatesSection(details.explain, service),
                 details.mongo && replicaSetSection(details.mongo),
+                databases.length > 0 && section("Databases", rowList(databases.map(databaseRow))),
                 details.capacity.length > 0 && section("Capacity", rowList(details.capacity.map(capacityRow)))),
             tag("div",
                 runsSection(details.runs, now),

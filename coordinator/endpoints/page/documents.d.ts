@@ -210,6 +210,7 @@ interface Details {
     nodes: { name: string }[];
     regions: Votes[];
     mongo: ReplicaSet | null;
+    databases?: Database[];
     capacity: Capacity[];
     users?: { result: string; text: string } | null;
     explain: Explanation;
@@ -217,6 +218,14 @@ interface Details {
     runs: Run[];
     moves: Move[];
     events: TimelineEvent[];
+}
+
+interface Database {
+    name: string;
+    region: string;
+    active: boolean;
+    role: string;
+    lag_ms: number | null;
 }
 
 interface Votes {

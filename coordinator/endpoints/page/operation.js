@@ -25,6 +25,7 @@ const STEP_TITLES = {
     settle: "Settle an earlier request to $",
     switch: "Switch the endpoints",
     unmark: "Remove the fence $",
+    writable: "Wait until the databases are primary",
     write: "Prove that the database takes writes",
 };
 

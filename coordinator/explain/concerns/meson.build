@@ -1,5 +1,6 @@
 explain_concerns_sources = files(
   'concerns.c',
+  'databases.c',
   'early_raise.c',
   'errors.c',
   'group.c',

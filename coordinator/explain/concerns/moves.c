@@ -136,7 +136,8 @@ static void say_why_step_waits(const struct facts *facts, const struct service *
     } else {
         concern_say(concern->text, "%s. The step goes on once that is fixed",
                     trouble[0] == '\0' ? " for its target" : trouble);
-        concern_advise(concern, ADVICE(status, s->name));
+        concern_advise(concern, step->kind == STEP_WRITABLE ? ADVICE(explain, s->name)
+                                                            : ADVICE(status, s->name));
     }
 }
 
@@ -180,7 +181,8 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
                 step->phase == STEP_WAITING &&
                         state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL) != NULL
                     ? "is paused"
-                    : "Noctua keeps trying",
+                : step->kind == STEP_WRITABLE ? "Noctua doesn't run before_switch again"
+                                              : "Noctua keeps trying",
                 concern->text);
     return true;
 }

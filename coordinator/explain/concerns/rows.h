@@ -18,6 +18,8 @@ typedef bool concern_test(const struct facts *facts, uint32_t index, struct conc
 /* outage.c */
 concern_test concern_blocked, concern_down, concern_approval, concern_suspect, concern_observed,
     concern_move_soon;
+/* databases.c */
+concern_test concern_database_roles;
 /* early_raise.c */
 concern_test concern_standby_raised;
 /* errors.c */

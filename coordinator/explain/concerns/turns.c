@@ -284,7 +284,9 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
     /* After an unfinished run, the move gets only a short time to put the stores right. */
     concern->hidden = may_run && !is_stuck && !is_open;
     concern->page_after_ms = concern->hidden ? STEP_LATE_MS : 0;
+    /* The roles of watched databases are read, and have their own alarms. */
     if (stray == NONE_INDEX || !service_is_managed(s) ||
+        state->spec.services[service].database_count > 0 ||
         (concern->hidden && !has_unfinished_run(state, service))) {
         return false;
     }

@@ -99,7 +99,7 @@ static json_t *find_approvals(const struct facts *facts, struct approvals *ret) 
         document_set(row, "name", document_text(state->services[s].name));
         document_set(row, "to", document_region(state, to));
         document_set(row, "epoch", document_number(state->services[s].epoch + 1));
-        document_set(row, "lag_ms", document_known(facts_set_lag_ms(facts, s, to)));
+        document_set(row, "lag_ms", document_known(facts_lag_ms(facts, s, to)));
         document_append(ret->rows[r], row);
     }
     return regions;

@@ -355,6 +355,14 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool may_be_released = step_transition_find(step, ON_RELEASE) != NULL;
+        if (step->kind == STEP_WRITABLE && step->phase == STEP_INTENDED && !is_paused) {
+            document_offer(choices,
+                           "promote the database by hand, and the move goes on; or, only if you "
+                           "know that it takes writes",
+                           ADVICE(release_step, name, step->name));
+            document_offer(choices, "to run before_switch again, cancel, and then order a failover",
+                           ADVICE(cancel, name));
+        }
         if (may_be_released && step->attempts > 0 && execution->begun_index != 0 && !is_down &&
             !is_paused) {
             document_offer(

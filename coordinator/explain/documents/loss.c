@@ -1,4 +1,4 @@
-/* Says which of a replica set's writes a move may lose: in `plan` and `explain` before a person
+/* Says which of a database's writes a move may lose: in `plan` and `explain` before a person
  * approves the move, and in `history` afterwards. mongo_loss in core/ computes the figures; the
  * functions are declared in sections.h. */
 #include "sections.h"
@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "base/text.h"
+#include "explain/databases.h"
 #include "explain/group.h"
 #include "explain/preview.h"
 #include "explain/words.h"
@@ -86,7 +87,21 @@ static json_t *loss_of_adoption(const struct facts *facts, uint32_t service) {
     return json_pack("{s:b, s:o?}", "acked", true, "text", text);
 }
 
-json_t *document_loss(const struct facts *facts, const struct move_preview *preview) {
+/* Noctua knows of a watched database only how long a span of writes may be lost. Adds that span to
+ * what the object already says about the replica set. */
+static void add_span(json_t *object, const char *text_key, const char *ms_key, uint64_t ms,
+                     const char *suffix) {
+    const char *of_set = json_string_value(json_object_get(object, text_key));
+    uint64_t set_ms = (uint64_t)json_integer_value(json_object_get(object, ms_key));
+    document_set(object, ms_key, document_known(ms > set_ms ? ms : set_ms));
+    document_set(
+        object, text_key,
+        document_format("%s%s%s%s%s", ms == UINT64_MAX ? "an unknown amount" : "up to ",
+                        ms == UINT64_MAX ? "" : DURATION_OF(rounded_up(ms)), suffix,
+                        of_set == NULL ? "" : "; MongoDB: ", of_set == NULL ? "" : of_set));
+}
+
+static json_t *loss_of_set(const struct facts *facts, const struct move_preview *preview) {
     const struct spec_mongo *mongo = &facts->state->spec.services[preview->service].mongo;
     const struct mongo_view *view = &preview->mongo;
     struct mongo_verdict verdict;
@@ -110,6 +125,17 @@ json_t *document_loss(const struct facts *facts, const struct move_preview *prev
     document_set(object, "writes", document_known(loss.writes));
     document_set(object, "text", loss_text(verdict.kind, &loss, view->primary != NONE_INDEX));
     return object;
+}
+
+json_t *document_loss(const struct facts *facts, const struct move_preview *preview) {
+    json_t *loss = loss_of_set(facts, preview);
+    uint64_t span_ms;
+    if (databases_may_lose(preview->kind, preview->gates, &span_ms)) {
+        loss = loss != NULL ? loss : json_object();
+        document_set(loss, "acked", document_bool(true));
+        add_span(loss, "text", "lag_ms", span_ms, " of acknowledged writes");
+    }
+    return loss;
 }
 
 /* Returns the text for the column `lost` of `noctuactl history`. "0" promises that the move lost no
@@ -140,4 +166,8 @@ void document_fill_lost(const struct move *move, json_t *row) {
     document_set(row, "wrote_alone", any ? document_bool(move->wrote_alone) : NULL);
     document_set(row, "lost_ms", any ? document_known(move->lost_ms) : NULL);
     document_set(row, "lost_writes", any ? document_known(move->lost_writes) : NULL);
+    uint64_t span_ms;
+    if (databases_may_have_lost(move, &span_ms)) {
+        add_span(row, "lost", "lost_ms", span_ms, "");
+    }
 }

@@ -53,6 +53,7 @@ static json_t *text_before_step(const struct facts *facts, const struct move_pre
     case STEP_READMIT:
     case STEP_CAPACITY:
     case STEP_BEFORE_SWITCH:
+    case STEP_WRITABLE:
     case STEP_KIND_COUNT:
         break;
     }
@@ -244,6 +245,7 @@ static json_t *replica_set_target(const struct spec_service *spec, enum step_kin
     case STEP_CAPACITY:
     case STEP_LOWER:
     case STEP_BEFORE_SWITCH:
+    case STEP_WRITABLE:
     case STEP_KIND_COUNT:
         break;
     }

@@ -12,6 +12,7 @@
 #include "explain/backups.h"
 #include "explain/documents.h"
 #include "explain/past.h"
+#include "explain/databases.h"
 #include "explain/words.h"
 
 #define UNKNOWN UINT64_MAX
@@ -160,10 +161,16 @@ static void add_outage(const struct facts *facts, const struct outage_record *ou
 static void add_losses(const struct state *state, const char *service, struct figures *figures) {
     for (uint64_t i = 0; i < state->move_count && i < MOVE_MAX; i++) {
         const struct move *move = &state->moves[i];
-        if (text_equal(move->service, service) && move->set_case != MONGO_CASE_NONE &&
-            move->set_case != MONGO_CASE_NOBODY &&
-            move->wall_ms + move->took_ms >= figures->from_ms) {
+        uint64_t lost_ms;
+        if (!text_equal(move->service, service) ||
+            move->wall_ms + move->took_ms < figures->from_ms) {
+            continue;
+        }
+        if (move->set_case != MONGO_CASE_NONE && move->set_case != MONGO_CASE_NOBODY) {
             note_worst(&figures->rpo, move->lost_ms);
+        }
+        if (databases_may_have_lost(move, &lost_ms)) {
+            note_worst(&figures->rpo, lost_ms);
         }
     }
     /* If the ring buffer of moves may have overwritten a move of the reported period, nobody knows
@@ -190,7 +197,7 @@ static json_t *objective_row(const char *what, uint64_t declared_ms, const struc
 static json_t *objective_rows(const struct spec_service *spec, const struct figures *figures) {
     json_t *rows = json_array();
     document_append(rows, objective_row("api.rto", spec->rto_ms, &figures->rto));
-    if (spec->mongo.used) {
+    if (spec_has_database(spec)) {
         document_append(
             rows, objective_row("database.rto", spec->database_rto_ms, &figures->database_rto));
         document_append(rows, objective_row("database.rpo", spec->database_rpo_ms, &figures->rpo));

@@ -14,6 +14,7 @@
 
 /* Describes the replica set and its members. Returns JSON null if the service has no set. */
 json_t *document_replica_set(const struct facts *facts, uint32_t service);
+json_t *document_databases(const struct facts *facts, uint32_t service);
 
 /* Describes the database writes that the previewed move may lose, as a JSON object (see "loss" in
  * explain/documents.h). Returns NULL for a move that promotes no member. */

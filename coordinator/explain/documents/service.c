@@ -410,6 +410,7 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "regions", regions_of(facts, service));
     document_set(object, "errors", document_errors(facts, service));
     document_set(object, "mongo", document_replica_set(facts, service));
+    document_set(object, "databases", document_databases(facts, service));
     document_set(object, "capacity", document_capacities(facts, service));
     document_set(object, "dns_answers", dns_document_answers(facts, service));
     document_set(object, "users", served_document(facts, service));

@@ -360,7 +360,7 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     document_set(row, "mode", document_text(mode_text(spec->mode)));
     document_set(row, "state", document_text(document_service_state(facts, service)));
     document_set(row, "target", document_region(state, to));
-    document_set(row, "lag_ms", document_known(facts_set_lag_ms(facts, service, to)));
+    document_set(row, "lag_ms", document_known(facts_lag_ms(facts, service, to)));
     struct next next = if_active_died(facts, service, to);
     set_next(row, next);
     document_set(row, "served", time_until_served(facts, service, to, &next));

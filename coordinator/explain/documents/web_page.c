@@ -184,7 +184,7 @@ static json_t *service_region_rows(const struct facts *facts, uint32_t service) 
         document_set(row, "worst", document_worst_check(facts, service, r));
         document_set(row, "copies", ready_copies_in(facts, service, r));
         document_set(row, "takes_writes", document_bool(takes_writes));
-        document_set(row, "lag_ms", document_known(facts_set_lag_ms(facts, service, r)));
+        document_set(row, "lag_ms", document_known(facts_lag_ms(facts, service, r)));
         document_append(rows, row);
     }
     return rows;
@@ -321,8 +321,8 @@ static json_t *explanation_of(const struct facts *facts, uint32_t service) {
 static json_t *web_page_of_service(const struct facts *facts, uint32_t service) {
     const char *name = facts->state->services[service].name;
     const struct history_query history = {.service = name, .limit = PAGE_MOVE_MAX};
-    json_t *page =
-        pick_keys(document_service(facts, service), "name home nodes regions mongo capacity users");
+    json_t *page = pick_keys(document_service(facts, service),
+                             "name home nodes regions mongo databases capacity users");
     document_set(page, "wall_at", document_time(facts->wall_ms));
     document_set(page, "explain", explanation_of(facts, service));
     document_set(page, "operation", operation_of(facts, service));

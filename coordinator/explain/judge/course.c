@@ -259,8 +259,8 @@ static void describe_turn(const struct course_context *context) {
     const char *turn_region = region_name(context->state, course->turn_to);
     const struct override *held = find_override(context, course->turn_gate);
     bool knows_all_gates = context->facts->policy != NULL ||
-                           !context->state->spec.services[context->service].mongo.used;
-    const char *when = knows_all_gates ? " now" : " unless a gate of the replica set blocks that";
+                           !spec_has_database(&context->state->spec.services[context->service]);
+    const char *when = knows_all_gates ? " now" : " unless a gate of the database blocks that";
     say_reason(context);
     course->wait = wait_of(context->reason);
     if (course->turn_gate == GATE_MODE) {

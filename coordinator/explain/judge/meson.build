@@ -6,6 +6,7 @@ explain_judge_sources = files(
   'copies.c',
   'countdown.c',
   'course.c',
+  'databases.c',
   'dns.c',
   'ending.c',
   'group.c',

@@ -455,7 +455,8 @@ bool outage_say_why(const struct facts *facts, const struct outage *outage,
     }
     preview_automatic(facts, outage->service, &reasons.move);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        bool is_of_destination = gate == GATE_TARGET_HEALTHY || gate_is_of_set((enum gate)gate);
+        bool is_of_destination =
+            gate == GATE_TARGET_HEALTHY || gate_is_of_database((enum gate)gate);
         if ((reasons.move.failing & ~worded_elsewhere & GATE_BIT(gate)) != 0 &&
             (reasons.move.to != NONE_INDEX || !is_of_destination)) {
             say_failing_gate(&reasons, (enum gate)gate);

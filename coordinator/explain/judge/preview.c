@@ -234,7 +234,7 @@ static uint32_t overrides_in_force(const struct facts *facts, uint32_t service, 
 
 static void ignore_set_gates(struct move_preview *ret) {
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if (gate_is_of_set((enum gate)gate)) {
+        if (gate_is_of_database((enum gate)gate)) {
             ret->gates[gate].result = GATE_NOT_APPLICABLE;
             ret->failing &= ~GATE_BIT(gate);
         }
@@ -271,7 +271,13 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     if (service_awaits_adoption(s)) {
         skipped_gates |= overrides_in_force(facts, service, to, view);
     }
+    if (state->spec.services[service].database_count == 0) {
+        /* Nodes below feature level 5 refuse an entry that names these gates. */
+        skipped_gates &= ~(GATE_BIT(GATE_DATABASE_TARGET) | GATE_BIT(GATE_DATABASE_SOURCE));
+    }
     ret->skipped_gates = skipped_gates;
+    struct policy_input own_input;
+    (void)database_find(state, facts_policy_input(facts, &own_input), service, to, ret->databases);
     store_set_view(facts, view, ret);
     ret->failing = read_gates(facts, service, to, false, skipped_gates, view, ret->gates);
     if (!execution_kind_moves(kind)) {
@@ -287,6 +293,9 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
         read_standby_gates(facts, ret);
     } else if (kind == EXECUTION_SWITCHOVER) {
         read_switchover_gate(facts, ret);
+        struct gate_reading source = database_read_source_gate(state, service, ret->databases);
+        ret->gates[GATE_DATABASE_SOURCE] = source;
+        ret->failing |= source.result == GATE_FAIL ? GATE_BIT(GATE_DATABASE_SOURCE) : 0;
     }
     if (execution_kind_moves(kind)) {
         read_signing_gate(facts, ret);
@@ -321,7 +330,8 @@ void preview_to_command(const struct state *state, const struct move_preview *pr
     ret->spec_index = state->spec_index;
     ret->epoch = preview->epoch;
     ret->skipped_gates = preview->skipped_gates;
-    memcpy(ret->gates, preview->gates, sizeof ret->gates);
+    gates_copy_for_log(ret->gates, preview->gates);
+    memcpy(ret->databases, preview->databases, sizeof ret->databases);
     ret->mongo = preview->mongo;
     ret->plan = preview->plan;
     ret->overrules = preview->overrules;
@@ -371,11 +381,12 @@ bool preview_automatic_or_held(const struct facts *facts, uint32_t service,
     enum gate why_not[REGION_MAX];
     uint32_t to = policy_choose_destination(facts->state, facts_policy_input(facts, &own_input),
                                             service, why_not);
-    /* Look for a region that is refused for its lag or its maintenance: first the home region, then
-     * the regions in the spec's `targets`. */
+    /* Look for a region that is refused for its databases or its maintenance: first the home
+     * region, then the regions in the spec's `targets`. */
     for (uint32_t i = 0; to == NONE_INDEX && i <= spec->target_count; i++) {
         uint32_t region = i == 0 ? spec->home : spec->targets[i - 1];
-        if (why_not[region] == GATE_REPLICATION_LAG || why_not[region] == GATE_TARGET_MAINTENANCE) {
+        if (why_not[region] == GATE_REPLICATION_LAG || why_not[region] == GATE_DATABASE_TARGET ||
+            why_not[region] == GATE_TARGET_MAINTENANCE) {
             preview_automatic_to(facts, service, region, ret);
             return true;
         }

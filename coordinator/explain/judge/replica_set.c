@@ -16,16 +16,16 @@ void facts_view_set(const struct facts *facts, uint32_t service, struct mongo_vi
     policy_merge_set_view(facts->state, facts_policy_input(facts, &own), service, ret);
 }
 
-uint64_t facts_set_lag_ms(const struct facts *facts, uint32_t service, uint32_t to) {
-    const struct spec_mongo *mongo = &facts->state->spec.services[service].mongo;
-    struct mongo_view view;
-    struct mongo_verdict verdict;
-    if (!spec_promotes(mongo) || to == NONE_INDEX) {
+uint64_t facts_lag_ms(const struct facts *facts, uint32_t service, uint32_t to) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    struct policy_input own;
+    struct gate_reading gates[GATE_COUNT];
+    if ((!spec_promotes(&spec->mongo) && spec->database_count == 0) || to == NONE_INDEX) {
         return UINT64_MAX;
     }
-    facts_view_set(facts, service, &view);
-    mongo_judge(mongo, &view, to, &verdict);
-    return verdict.lag_ms;
+    (void)policy_read_gates(facts->state, facts_policy_input(facts, &own), service, to, false, 0,
+                            NULL, gates);
+    return gates[GATE_REPLICATION_LAG].value;
 }
 
 struct mongo_count set_count_without(const struct mongo_facts *facts, uint32_t lost) {

@@ -107,7 +107,7 @@ static json_t *value_without_region(const struct ready *ready, enum gate gate, c
         append_dissent(ready, rehearsal->to, true, &line);
     } else if (gate == GATE_OBSERVERS) {
         append_dissent(ready, rehearsal->lost, false, &line);
-    } else if (gate_is_of_set(gate)) {
+    } else if (gate_is_of_database(gate)) {
         append_silent_voters(rehearsal, &line);
     }
     return document_take_line(&line);
@@ -173,7 +173,7 @@ static void add_gate(struct ready *ready, const struct move_preview *today, enum
               !fails_today && (only_warn & GATE_BIT(gate)) != 0 ? ready_warn_unless(passes)
                                                                 : ready_pass_if(passes));
     bool needs_probes =
-        gate == GATE_OBSERVERS || gate == GATE_TARGET_HEALTHY || gate_is_of_set(gate);
+        gate == GATE_OBSERVERS || gate == GATE_TARGET_HEALTHY || gate_is_of_database(gate);
     ready->unprobed += ready->failures > failures && needs_probes && ready->is_probing;
 }
 

@@ -3,6 +3,7 @@ explain_ready_sources = files(
   'check_alarms.c',
   'check_answers.c',
   'checks.c',
+  'databases.c',
   'gates.c',
   'public_url.c',
   'reach.c',

@@ -300,6 +300,7 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
     failures.latch = ready.failures - failures.rehearsal;
     ready_add_targets(&ready);
     ready_add_set(&ready);
+    ready_add_databases(&ready);
     ready_add_capacity(&ready);
     ready_add_reach(&ready);
     json_t *unmade_checks = json_array();

@@ -129,8 +129,9 @@ void document_gate_limit(enum gate gate, const struct gate_reading *reading,
 struct gate_count document_count_gates(const struct gate_reading gates[GATE_COUNT]) {
     struct gate_count count = {0};
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        count.passing += gates[gate].result == GATE_PASS;
-        count.total += gates[gate].result != GATE_NOT_APPLICABLE;
+        bool applies = gate_applies((enum gate)gate, &gates[gate]);
+        count.passing += applies && gates[gate].result == GATE_PASS;
+        count.total += applies;
     }
     return count;
 }
@@ -140,11 +141,11 @@ json_t *document_gates(const struct gate_reading gates[GATE_COUNT]) {
     for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
         char value[GATE_TEXT_SIZE] = "-";
         char limit[GATE_TEXT_SIZE] = "-";
-        if (gates[gate].result != GATE_NOT_APPLICABLE) {
+        if (gate_applies(gate, &gates[gate])) {
             document_gate_value(gate, &gates[gate], value);
             document_gate_limit(gate, &gates[gate], limit);
-        } else if (gate_is_of_set(gate) && gate != GATE_REPLICATION_LAG) {
-            /* Leave gates about the MongoDB replica set out of the list when they don't apply to
+        } else if (gate_is_of_database(gate) && gate != GATE_REPLICATION_LAG) {
+            /* Leave gates about databases out of the list when they don't apply to
              * the move. Other gates that don't apply, and `replication_lag`, are listed with "-" as
              * their value. */
             continue;

@@ -1,14 +1,18 @@
 #!/bin/bash
 # Moves the role of primary between the two regions' Redis servers, and saves each change in the server's redis.conf.
 #
-# Usage: redis.sh promote|follow
+# Usage: redis.sh status REGION|promote|follow
 #
+#   status    prints the role and position of that region's Redis, for the spec's `databases`
 #   promote   makes the active region's Redis the primary. If the old primary answers, its writes are stopped first,
 #             and its replica gets REDIS_WAIT seconds to catch up. If the replica then lacks writes, a switchover
 #             refuses, and the old primary takes writes again. Any other run goes on, and the old primary keeps its data
 #   follow    makes the other region's Redis a replica of the active region's. If it has data that the active region
 #             may lack, a copy goes into the backup bucket's folder `damaged` first
 
+ASK_WAIT=5
+# `status` calls the region in question ACTIVE, and must end within a reading's timeout.
+[ "${1:-}" != status ] || export NOCTUA_TO=${2:?status needs a region} ASK_WAIT=1.5
 # shellcheck source-path=SCRIPTDIR source=common.sh
 . "$(dirname "$0")/common.sh"
 
@@ -28,7 +32,7 @@ readonly STOPPED=1000
 # ask HOST COMMAND...: prints the answer. By itself, redis-cli would wait for ever for a host that hangs.
 ask() {
     local answer
-    if answer=$(timeout 5 redis-cli -e -h "$@" 2>&1); then
+    if answer=$(timeout "$ASK_WAIT" redis-cli -e -h "$@" 2>&1); then
         echo "${answer//$'\r'/}"
         return 0
     fi
@@ -197,7 +201,27 @@ follow() {
     echo "Redis in $STANDBY follows $ACTIVE$kept"
 }
 
+# A primary knows its replicas only by their addresses, so the other region's server is asked whether it is one.
+status() {
+    local info replica role=standby more=
+    rm -rf "$TEMPORARY" # a reading that takes too long is killed
+    info=$(ask "$primary" INFO replication)
+    if ! needed_replicas "$primary" >/dev/null; then
+        more=', "obstacle": "Redis refuses the command CONFIG"'
+    fi
+    if is_primary "$info"; then
+        role=primary
+        [ -n "$more" ] || ! is_stopped "$primary" || role=changing
+        if [[ $info == *state=online* ]] && replica=$(ask "$other" INFO replication) &&
+            [ "$(field master_link_status "$replica")" = up ] &&
+            [ "$(field master_replid "$replica")" = "$(field master_replid "$info")" ]; then
+            more+=", \"followers\": [\"$STANDBY\"]"
+        fi
+    fi
+    echo "{\"role\": \"$role\", \"position\": $(field master_repl_offset "$info")$more}"
+}
+
 case ${1:-} in
-promote | follow) "$1" ;;
-*) fail "usage: redis.sh promote|follow" ;;
+status | promote | follow) "$1" ;;
+*) fail "usage: redis.sh status REGION|promote|follow" ;;
 esac

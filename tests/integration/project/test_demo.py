@@ -14,7 +14,7 @@ import noctua
 import pytest
 
 RUN = noctua.ROOT / "tests" / "demo" / "run"
-UNSET = dict.fromkeys(("DNS", "MODE", "CONTROL_PLANE", "REAL", "KEEP", "SICK"), "")
+UNSET = dict.fromkeys(("DNS", "MODE", "CONTROL_PLANE", "REAL", "KEEP", "SICK", "DB"), "")
 UNAVAILABLE = 77
 
 
@@ -129,6 +129,18 @@ def test_no_process_outlives_a_killed_demo_without_namespaces(tmp_path):
         assert {"noctua-world", "noctuad"} <= set(demo.processes())
         demo.process.kill()
         noctua.wait_until(lambda: not demo.processes(), 20, "all processes have ended")
+
+
+@pytest.mark.slow
+@pytest.mark.real
+def test_the_demo_of_postgresql(tmp_path):
+    with running_demo(tmp_path, DNS="", DB="postgres", KEEP="1") as demo:
+        screen = demo.screen_with("Press Enter")
+        assert int(re.search(r"The failover lost (\d+) rows", screen)[1]) > 0
+        enter, count = re.search(r"(\S+/enter) ", screen)[1], re.search(r"psql .*", screen)[0]
+        assert b"(1 row)" in subprocess.run([enter, "sh", "-c", count], capture_output=True, check=True).stdout
+        demo.process.communicate(b"\n", 60 * noctua.PATIENCE)
+        assert demo.wait() == 0 and not demo.processes()
 
 
 def check(variables):

@@ -139,6 +139,7 @@ def test_the_region_dies_with_route_53(tools, redis, tmp_path, receiver):
 
         tools.set_dead()
         redis[EAST].start()
+        noctua.wait_until(lambda: "TWO PRIMARIES" in group.ctl("status").stdout, 40, "the old primary is seen")
         platform.start("region-is-back")
         platform.wait_for("region-is-back", "done")
         assert redis[EAST].follows(redis[WEST]) and redis[EAST].ask("GET", "since") == "the failover"
@@ -192,16 +193,21 @@ def test_somebody_edits_the_record(platform):
 @slow
 @pytest.mark.real
 def test_the_quarterly_drill(tools, redis, tmp_path, receiver):
-    """The west's Redis can't catch up at first, so the switchover waits for a person."""
+    """The west's Redis doesn't follow at first, so the drill waits for a person."""
+    def can_switch_over():
+        return group.ctl("switchover", "nocturnal", "--to", WEST, "--dry-run", check=False).returncode == 0
+
     with running_with_programs(tmp_path, receiver, tools, redis) as platform:
         group = platform.group
         redis[WEST].cut_off(redis[EAST])
         redis[EAST].ask("SET", "last", "write")
+        noctua.wait_until(lambda: not can_switch_over(), 40, "the broken link is seen")
         platform.start("quarterly-drill")
         platform.approve("quarterly-drill")
-        run = platform.wait_for("prepare-region", "asks")
-        assert "hasn't caught up" in run["steps"][run["step"] - 1]["detail"] and redis[EAST].takes_writes()
+        run = platform.wait_for("quarterly-drill", "asks")
+        assert "database_source" in run["steps"][run["step"] - 1]["detail"] and redis[EAST].takes_writes()
         redis[WEST].mend_link()
+        noctua.wait_until(can_switch_over, 40, "the mended link is seen")
         with platform.leader_killed_at(f"/terraform-{WEST}"):
             group.ctl("runs", "retry", run["number"])
         platform.approve("quarterly-drill")

@@ -1,5 +1,6 @@
 """deploy/nocturnal's redis.sh with real Redis servers: it loses no write, and its changes outlast a restart."""
 
+import json
 import subprocess
 import threading
 
@@ -20,7 +21,7 @@ class Scene:
 
     def start(self, command, old, new="", kind=""):
         variables = {"PATH": self.path, "NOCTUA_FROM": old, "NOCTUA_TO": new, "NOCTUA_MOVE_KIND": kind}
-        return subprocess.Popen([*noctua.ENDS_WITH_US, self.program, command], env=variables, text=True,
+        return subprocess.Popen([*noctua.ENDS_WITH_US, self.program, *command.split()], env=variables, text=True,
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
     def run(self, *arguments, status=0):
@@ -39,6 +40,23 @@ def scene(own_network, tmp_path):
     nocturnal.require_servers("NOCTUA_MOTO")
     with redis_servers.running(tmp_path / "redis", EAST, WEST) as servers:
         yield Scene(tmp_path / "etc", servers)
+
+
+def test_the_status_that_noctua_reads(scene):
+    def read(region):
+        return json.loads(scene.run(f"status {region}", ""))
+
+    primary = read(EAST)
+    assert (primary["role"], primary["followers"]) == ("primary", [WEST])
+    noctua.wait_until(lambda: read(WEST)["position"] >= primary["position"] > 0, 20, "the replica has caught up")
+    assert read(WEST).keys() == {"role", "position"} and read(WEST)["role"] == "standby"
+    scene.west.cut_off(scene.east)
+    scene.east.ask("SET", "only", "here")
+    assert "followers" not in read(EAST) and read(WEST)["position"] < read(EAST)["position"]
+    scene.move("failover", WEST)
+    assert (read(EAST)["role"], read(WEST)["role"]) == ("changing", "primary"), "the old primary takes no writes"
+    scene.east.kill()
+    assert "Connection refused" in scene.run(f"status {EAST}", "", status=1)
 
 
 def test_a_failover_writes_restarts_and_the_way_home(scene, tmp_path):

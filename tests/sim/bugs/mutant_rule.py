@@ -84,6 +84,12 @@ RULE_MUTANTS = {
         "",
         features="third-region,runbooks",
     ),
+    "stays-read-only": clause(
+        "a move waits for ever for a destination whose database stays read-only",
+        "return stays_read_only(r) ?",
+        "return stays_read_only(r) && false ?",
+        features="databases", file="situation.c",
+    ),
     "rank-ignores-copies": clause(
         "a region whose copies didn't come ranks like any other",
         "        lacks_copies(j, r),\n",
@@ -310,9 +316,14 @@ RULE_MUTANTS = {
     ),
     "switches-to-down-region": clause(
         "users of a lost region are sent to a destination that is down",
-        "if (is_voted_down(j, to) && !is_last_resort(j, to)) {",
+        "if (is_voted_down(j, to) && (is_uncertain || !is_last_resort(j, to))) {",
         "if (false) {",
         features="third-region,runbooks",
+    ),
+    "last-resort-by-chance": clause(
+        "a region with errors that looks dead for a moment is left for a standby that never answered",
+        "(is_uncertain || !is_last_resort(j, to))",
+        "!is_last_resort(j, to)",
     ),
     # 7. Two bounds prevent loops.
     "no-trial": clause(

@@ -21,6 +21,18 @@ MUTANTS |= {
          (CORE + "apply/decide.c", "    lapse(a, c->service, WORDS_NOT_BEGUN);\n", "")],
         options=("--staged", "decisions"),
     ),
+    "database-lag-ignored": Mutant(
+        "a watched database is promoted however far it is behind",
+        ["a promoted database is current (6)"],
+        [(CORE + "database.c", "(struct gate_reading){passes ? GATE_PASS", "(struct gate_reading){passes || true ? GATE_PASS")],
+        options=("--nights", "--with", "databases"),
+    ),
+    "database-unproven": Mutant(
+        "the step `writable` ends although the destination is read as a standby",
+        ["no switch to a read-only database (48)"],
+        [("coordinator/explain/judge/databases.c", "        if (there->role != DATABASE_PRIMARY || (must", "        if (false && (must")],
+        options=("--nights", "--with", "databases"),
+    ),
     "never-decides": Mutant(
         "a dead region is suspected, and never left",
         ["a failure is followed by a move (22)"],

@@ -11,6 +11,23 @@
 
 #define NOW_MS 1000000 /* any time: ages count, and those are cited */
 
+/* Fills in readings of a watched database that say as much as the decision's finding does. */
+static void read_again(const struct command_decide *decide, uint32_t d, struct report *ret) {
+    const struct database_finding *finding = &decide->databases[d];
+    struct report_opinion *regions = ret->opinions[decide->service];
+    regions[decide->to].databases[d] = (struct database_reading){
+        .role = finding->role,
+        .has_lag = finding->lag_ms != UINT64_MAX,
+        .lag_ms = finding->lag_ms,
+        .lag_age_ms = finding->lag_age_ms,
+        .obstacle = {finding->has_obstacle ? '?' : '\0'},
+    };
+    if (finding->can_hand_over != (finding->role == DATABASE_PRIMARY)) {
+        regions[decide->from].databases[d] =
+            (struct database_reading){.role = DATABASE_PRIMARY, .followers = 1u << decide->to};
+    }
+}
+
 /* What is committed of a node's opinions is what its last report said, else a leader would have
  * proposed that first. */
 static void report_again(const struct state *state, const struct command_decide *decide,
@@ -41,6 +58,10 @@ static void report_again(const struct state *state, const struct command_decide 
             (struct report_window){decide->suspect_index, cited->suspect_age_ms};
     }
     ret->mongo[decide->service] = decide->mongo.facts;
+    ret->applied_index = state->applied_index;
+    for (uint32_t d = 0; d < state->spec.services[decide->service].database_count; d++) {
+        read_again(decide, d, ret);
+    }
 }
 
 static const struct command *find_decide(const struct policy_output *out, uint32_t service) {

@@ -467,6 +467,7 @@ static void judge_service(struct sim *sim, const struct state *state, uint32_t s
     judge_users_applied(sim, state, s);
     judge_ledger_applied(sim, state, s);
     store_follow(sim, state, s);
+    database_judge(sim, state, s);
     judge_steps(sim, state, s);
     judge_promotion(sim, state, s);
     keep_left(kept, &service->execution);
@@ -576,8 +577,9 @@ static bool is_settled(struct sim *sim, const struct state *state, uint32_t s, s
                         service->name, left, (unsigned long long)service->epoch);
         return false;
     }
+    bool is_in_doubt = service->writable != 0 && !database_is_watched(sim);
     if (sim->stores[s].exists &&
-        (sim->stores[s].writable != UINT32_C(1) << service->active || service->writable != 0)) {
+        (sim->stores[s].writable != UINT32_C(1) << service->active || is_in_doubt)) {
         (void)error_set(why, ERROR_UNAVAILABLE,
                         "the store follows (41): people have done what the pages say, and the "
                         "store of %s is still wrong, or still in doubt",

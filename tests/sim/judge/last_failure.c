@@ -215,7 +215,7 @@ static void explain_delay(struct sim *sim, struct demand *demand, uint32_t s) {
                                         "wasn't followed by its users", "wasn't through"};
     look_at_services(sim, &looked);
     uint32_t closed = looked.answered ? looked.services[s].closed : DUE;
-    bool is_blocked = closed < GATE_COUNT && gate_is_of_set((enum gate)closed);
+    bool is_blocked = closed < GATE_COUNT && gate_is_of_database((enum gate)closed);
     bool was_blocked = looked.answered && looked.services[s].was_blocked;
     bool awaits_decision = demand->phase == AWAITS_DECISION;
     bool frozen = looked.answered && looked.services[s].may_be_frozen;

@@ -65,7 +65,8 @@ static bool was_blocked_by_set(const struct suspect *suspect) {
     uint32_t blocked = suspect->note == NOTE_BLOCKED ? suspect->noted_gates : 0;
     bool by_set = false;
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        by_set = by_set || ((blocked & GATE_BIT(gate)) != 0 && gate_is_of_set((enum gate)gate));
+        by_set =
+            by_set || ((blocked & GATE_BIT(gate)) != 0 && gate_is_of_database((enum gate)gate));
     }
     return by_set;
 }

@@ -72,7 +72,8 @@ static uint64_t find_calls(const struct look *look) {
         calls |= ALARM_BIT(ALARM_NO_PRIMARY) | ALARM_BIT(ALARM_WRITES_FAIL);
     }
     if (look->lack == LACKS_STORE) {
-        calls |= ALARM_BIT(ALARM_STORE_WRITABLE);
+        calls |= ALARM_BIT(ALARM_STORE_WRITABLE) | ALARM_BIT(ALARM_NO_PRIMARY) |
+                 ALARM_BIT(ALARM_PRIMARY_ELSEWHERE);
     }
     if (look->region != look->service->active) {
         calls |= ALARM_BIT(ALARM_RECORDS_ELSEWHERE) | ALARM_BIT(ALARM_FOREIGN_CHANGE);
@@ -214,7 +215,8 @@ static bool is_blocked_by_set(const struct suspect *suspect) {
     uint32_t blocked = suspect->open && suspect->note == NOTE_BLOCKED ? suspect->noted_gates : 0;
     bool is_blocked = false;
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        is_blocked = is_blocked || ((blocked >> gate & 1) != 0 && gate_is_of_set((enum gate)gate));
+        is_blocked =
+            is_blocked || ((blocked >> gate & 1) != 0 && gate_is_of_database((enum gate)gate));
     }
     return is_blocked;
 }
@@ -345,8 +347,15 @@ static bool awaits_taken_primary(const struct look *look) {
 static enum users_excuse find_excuse(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     bool is_open = execution_is_open(execution);
-    if (look->lack == LACKS_STORE && (!is_open || judged_has_switched(execution)) &&
-        has_runbook_failed(look)) {
+    /* Without `databases`, this move would have sent the users to the read-only store. */
+    const struct step *proof = execution_find_step(execution, STEP_WRITABLE);
+    bool waits_after_failure =
+        proof != NULL && proof->phase == STEP_INTENDED &&
+        execution_find_step(execution, STEP_BEFORE_SWITCH)->phase != STEP_DONE &&
+        (look->sim->stores[look->s].writable >> execution->to & 1) == 0;
+    if (waits_after_failure ||
+        (look->lack == LACKS_STORE && (!is_open || judged_has_switched(execution)) &&
+         has_runbook_failed(look))) {
         return EXCUSE_RUNBOOK_FAILED;
     }
     uint64_t settled_us = 2 * truth_notice_us(look->sim, look->state, look->s) +
@@ -430,8 +439,12 @@ static void judge_store(const struct look *look) {
     struct sim *sim = look->sim;
     const struct service *service = look->service;
     uint32_t writable = sim->stores[look->s].writable;
-    uint64_t alarms = ALARM_BIT(ALARM_STORE_WRITABLE);
+    uint64_t alarms = ALARM_BIT(ALARM_STORE_WRITABLE) | ALARM_BIT(ALARM_TWO_PRIMARIES);
     bool is_wrong = sim->stores[look->s].exists && writable != UINT32_C(1) << service->active;
+    if (database_is_watched(sim) && __builtin_popcount(writable) < 2) {
+        alarms |= ALARM_BIT(ALARM_NO_PRIMARY) | ALARM_BIT(ALARM_PRIMARY_ELSEWHERE) |
+                  ALARM_BIT(ALARM_MOVE_STOPPED);
+    }
     bool is_paged = is_wrong && (pages_about(sim->pages, service->name, sim->now_us) & alarms) != 0;
     bool moves = execution_is_moving(&service->execution) &&
                  execution_kind_moves(service->execution.kind) &&

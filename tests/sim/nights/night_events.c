@@ -64,6 +64,9 @@ static const struct row {
     {NIGHT_MAINTENANCE, true, ELSEWHERE, WITH_NOTHING, {1, 0, 2}},
     {NIGHT_MAINTENANCE, true, AT_HOME, WITH_NOTHING, {0, 0, 1}},
     {NIGHT_MAINTENANCE, false, ELSEWHERE, WITH_NOTHING, {0, 0, 5}},
+    {NIGHT_LAG, true, ELSEWHERE, WITH_DATABASES, {3, 0, 5}},
+    {NIGHT_LAG, true, AT_HOME, WITH_DATABASES, {0, 0, 1}},
+    {NIGHT_LAG, false, ELSEWHERE, WITH_DATABASES, {0, 0, 5}},
 };
 
 static uint32_t draw_below(struct sim *sim, uint32_t bound) {
@@ -227,7 +230,9 @@ static void change_dependency(struct sim *sim, const struct night_event *event) 
     } else if (event->kind == NIGHT_LAG) {
         region->lags = event->value;
         sim_say(sim, "night", "the members in %s %s", name, event->value ? "lag" : "catch up");
-        set_slow_region(sim->set, event->region, event->value ? LAG_MS : 0);
+        if (sim->set != NULL) {
+            set_slow_region(sim->set, event->region, event->value ? LAG_MS : 0);
+        }
     } else {
         region->broken_step = (enum night_step)(NIGHT_COPY + event->variant % 3);
         sim_say(sim, "night", "the runbook's %s step is broken for %s", steps[region->broken_step],

@@ -41,6 +41,7 @@ void night_fill_runbook(const struct sim *sim, struct spec_service *service) {
     struct spec_runbook *runbook = &service->runbooks[service->runbook_count++];
     (void)TEXT_COPY(runbook->name, STORE_RUNBOOK);
     (void)TEXT_COPY(service->before_switch, STORE_RUNBOOK);
+    database_fill_spec(sim, service);
     runbook->timeout_ms = night_runbook_timeout_s(sim) * UINT64_C(1000);
     for (int i = NIGHT_COPY; i <= NIGHT_START; i++) {
         struct spec_run_step *step = &runbook->steps[runbook->step_count++];
@@ -87,6 +88,15 @@ static bool finish_work(struct sim *sim, const struct night_program *program) {
     if (program->step == NIGHT_PROMOTE) {
         if ((sim->stores[0].writable >> program->from & 1) != 0) {
             fence_old_region(sim, program); /* its last try */
+        }
+        if (program->is_of_switchover && database_is_watched(sim) &&
+            !database_has_all_of(sim, 0, program->to, program->from)) {
+            /* Like the shipped programs, it gives up rather than lose a write. */
+            bool is_alone = (sim->stores[0].writable >> program->to & 1) == 0;
+            store_set(sim, 0,
+                      is_alone && judge_is_up(sim, program->from) ? program->from : NONE_INDEX,
+                      true);
+            return false;
         }
         store_set(sim, 0, program->to, true);
         sim_say(sim, "runbook", "makes the store writable in %s", world_regions[program->to]);

@@ -121,7 +121,7 @@ static void look_at_region(struct sim *sim, const struct state *state, uint32_t 
         .is_deprived =
             lack != LACKS_NOTHING || own->is_stopped || sim->now_us < own->starts_until_us,
         .is_reachable = is_reachable(sim, r),
-        .can_have_primary = can_have_primary(sim, r),
+        .can_have_primary = can_have_primary(sim, r) && database_is_current(sim, 0, r),
         .can_have_store = (is_writable && !own->is_stopped) || own->broken_step == NIGHT_NO_STEP ||
                           own->broken_step == NIGHT_START,
         .has_failed_run = own->has_failed_run,

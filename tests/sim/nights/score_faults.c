@@ -378,7 +378,8 @@ static void judge_stores(struct score *score) {
     uint32_t length = 0;
     for (uint32_t t = 0; t < score->count; t++) {
         const struct sample *sample = &score->samples[t];
-        bool is_told = (sample->alarms & ALARM_BIT(ALARM_STORE_WRITABLE)) != 0;
+        bool is_told = (sample->alarms &
+                        (ALARM_BIT(ALARM_STORE_WRITABLE) | ALARM_BIT(ALARM_TWO_PRIMARIES))) != 0;
         length = sample->has_two_stores && !is_told ? length + 1 : 0;
         if (length == TWO_STORES_MAX) {
             add_verdict(score, (struct verdict){FAULT_TWO_STORES, LIMIT_NONE, t - length, 0, ""},

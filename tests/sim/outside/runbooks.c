@@ -142,6 +142,7 @@ static void add_runbooks_of_moves(const struct sim_runbooks *runbooks,
     }
     before->timeout_ms = BEFORE_SWITCH_MS * runbooks->length;
     (void)TEXT_COPY(service->before_switch, before->name);
+    database_fill_spec(runbooks->sim, service);
     struct spec_runbook *after = add_runbook(service, "verify");
     add_http(runbooks, service, after, 0);
     after->after_failover = true;

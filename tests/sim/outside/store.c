@@ -8,6 +8,10 @@ void store_set(struct sim *sim, uint32_t service, uint32_t region, bool is_writa
     struct sim_store *store = &sim->stores[service];
     if (store->exists && region != NONE_INDEX) {
         uint32_t bit = UINT32_C(1) << region;
+        database_advance(sim, service);
+        if (!is_writable) {
+            database_drain(sim, service, region);
+        }
         store->writable = is_writable ? store->writable | bit : store->writable & ~bit;
         sim_say(sim, "store", "of svc%u is %s in %s", service + 1,
                 is_writable ? "writable" : "read-only", world_regions[region]);
@@ -20,6 +24,7 @@ static void put_right(struct sim *sim, uint32_t s, uint32_t region) {
     sim->stores[s].writable = 0;
     sim->stores[s].has_missed_run = false;
     store_set(sim, s, region, true);
+    database_rebuild_from(sim, s, region);
 }
 
 /* Whoever skips the program has done its work by hand. */
@@ -71,4 +76,18 @@ void store_follow(struct sim *sim, const struct state *state, uint32_t s) {
             step->phase == STEP_RELEASED || (step->phase != STEP_DONE && goes_on);
     }
     follow_skips(sim, state, s);
+}
+
+void store_heed_roles(struct sim *sim, const struct state *state, uint32_t s, uint64_t alarms) {
+    const struct service *service = &state->services[s];
+    const struct step *proof = execution_find_step(&service->execution, STEP_WRITABLE);
+    uint64_t of_roles = ALARM_BIT(ALARM_TWO_PRIMARIES) | ALARM_BIT(ALARM_NO_PRIMARY) |
+                        ALARM_BIT(ALARM_PRIMARY_ELSEWHERE);
+    if (proof != NULL && proof->phase == STEP_INTENDED &&
+        (alarms & ALARM_BIT(ALARM_MOVE_STOPPED)) != 0) {
+        put_right(sim, s, service->execution.to);
+    } else if (!execution_is_open(&service->execution) && !service->half_moved &&
+               (alarms & of_roles) != 0) {
+        put_right(sim, s, service->active);
+    }
 }

@@ -20,5 +20,8 @@ struct sim_store {
 void store_set(struct sim *sim, uint32_t service, uint32_t region, bool is_writable);
 /* After each command that is applied for the first time: what people do to the store by hand. */
 void store_follow(struct sim *sim, const struct state *state, uint32_t service);
+/* A person reads the open `alarms` about a watched database, and sets its roles right by hand. */
+void store_heed_roles(struct sim *sim, const struct state *state, uint32_t service,
+                      uint64_t alarms);
 
 #endif

@@ -187,6 +187,10 @@ void people_heed_pages(struct sim *sim) {
         if ((alarms & ALARM_BIT(ALARM_STORE_WRITABLE)) != 0) {
             runbooks_mend_store(sim->runbooks, s);
         }
+        const struct state *state = people_leader_state(sim);
+        if (database_is_watched(sim) && sim->stores[s].exists && state != NULL) {
+            store_heed_roles(sim, state, s, alarms);
+        }
     }
 }
 

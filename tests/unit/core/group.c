@@ -122,6 +122,7 @@ struct command *group_new_move(struct group *group, const char *to, enum executi
     uint32_t region = spec_find_region(&group->state->spec, to);
     group->input.now_ms = group->now_ms;
     policy_merge_set_view(group->state, &group->input, 0, &move->mongo);
+    (void)database_find(group->state, &group->input, 0, region, move->databases);
     move->mongo.dead = group->dead;
     (void)TEXT_COPY(move->mongo.readmit, group->readmit == NULL ? "" : group->readmit);
     (void)policy_plan(group->state, 0, kind, region, 0, &move->mongo, &move->plan);
@@ -299,6 +300,7 @@ void group_report(struct group *group, uint32_t living, const enum opinion_value
                 report->opinions[s][r].value = seen[r];
                 report->opinions[s][r].errors = group->errors[r];
                 report->opinions[s][r].is_better = group->is_better[r];
+                report->opinions[s][r].databases[0] = group->database[r];
                 report->opinions[s][r].first_index = group->index;
                 report->opinions[s][r].last_index = group->index;
             }

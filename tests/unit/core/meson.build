@@ -13,6 +13,7 @@ foreach name : [
   'capacity',
   'clocks',
   'cold',
+  'databases',
   'early_raise',
   'errors',
   'evidence',

@@ -95,7 +95,7 @@ static void make_ready(struct group *group) {
     assert_int_equal(read_gates(group, true, 0), 0);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         assert_int_equal(gates[gate].result,
-                         gate_is_of_set((enum gate)gate) ? GATE_NOT_APPLICABLE : GATE_PASS);
+                         gate_is_of_database((enum gate)gate) ? GATE_NOT_APPLICABLE : GATE_PASS);
     }
 }
 
@@ -124,7 +124,7 @@ TEST(test_each_gate) {
         group_close(&group);
     }
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        assert_true(seen[gate] || gate_is_of_set((enum gate)gate));
+        assert_true(seen[gate] || gate_is_of_database((enum gate)gate));
     }
 }
 

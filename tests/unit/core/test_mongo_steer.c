@@ -35,9 +35,10 @@ static uint32_t gates_with(struct scene *scene, enum gate_result result) {
     uint32_t bits = 0;
     look(scene);
     mongo_read_gates(spec_of(scene), &scene->view, WEST, gates);
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        bits |=
-            gate_is_of_set((enum gate)gate) && gates[gate].result == result ? GATE_BIT(gate) : 0;
+    for (unsigned gate = 0; gate < GATE_DATABASE_TARGET; gate++) {
+        bits |= gate_is_of_database((enum gate)gate) && gates[gate].result == result
+                    ? GATE_BIT(gate)
+                    : 0;
     }
     return bits;
 }

@@ -348,6 +348,18 @@ TEST(test_a_cold_standby_that_never_answers_is_the_last_resort) {
     EXPECT(NORTH, PREPARING, OUTRANKED);
 }
 
+TEST(test_the_last_resort_waits_until_the_death_is_certain) {
+    begin_between_two(MOVER_NOCTUA, STANDING_SICK);
+    make_cold(WEST);
+    EXPECT(WEST, PREPARING, STARTING);
+    is.now_ms += READY_WITHIN_MS;
+    set_standing(EAST, STANDING_DEAD);
+    is.had_errors = true;
+    EXPECT(WEST, PREPARING, NOT_STARTED);
+    is.now_ms += 30000;
+    EXPECT(WEST, ALL, NONE);
+}
+
 TEST(test_it_is_none_for_users_whose_own_region_never_answered) {
     begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
     make_cold(WEST);

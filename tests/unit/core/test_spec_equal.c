@@ -14,6 +14,7 @@ static void fill(struct spec *spec) {
     service->zone_count = 2;
     service->record_count = 2;
     service->capacity_count = 2;
+    service->database_count = 2;
 #define END(text) (text)[sizeof(text) - 1] = '\0'
     for (int i = 0; i < 2; i++) {
         struct spec_check *check = &service->checks[i];
@@ -32,6 +33,7 @@ static void fill(struct spec *spec) {
         END(record->name), END(record->type);
         END(service->capacity[i].name), END(service->capacity[i].settings);
         service->capacity[i].has_standby = true;
+        END(service->databases[i].name), END(service->databases[i].program);
         for (int r = 0; r < REGION_MAX; r++) {
             END(check->url[r]);
             END(record->value[r].text), END(record->value[r].zone_id);
@@ -86,6 +88,8 @@ TEST(test_each_field_is_compared) {
         assert_int_equal(count_felt(a, b, &s->checks[i], sizeof s->checks[i]), check);
         assert_int_equal(count_felt(a, b, &s->zones[i], sizeof s->zones[i]), sizeof s->zones[i]);
         assert_int_equal(count_felt(a, b, &s->records[i], sizeof s->records[i]), record);
+        assert_int_equal(count_felt(a, b, &s->databases[i], sizeof s->databases[i]),
+                         sizeof s->databases[i]);
         assert_int_equal(count_felt(a, b, &s->capacity[i], sizeof s->capacity[i]),
                          sizeof s->capacity[i] - 3 - 4 /* padding behind a bool, and at the end */);
     }
@@ -141,6 +145,7 @@ TEST(test_a_spec_is_taken_whole) {
     service->record_count = RECORD_MAX;
     service->capacity_count = CAPACITY_MAX;
     service->runbook_count = RUNBOOK_MAX;
+    service->database_count = DATABASE_MAX;
     spec->service_count = 1;
     state_install_spec(taken, spec);
     assert_memory_equal(&taken->spec, spec, sizeof *spec);

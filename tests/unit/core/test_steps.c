@@ -159,13 +159,14 @@ static void prepare(struct bench *bench, struct group *group, enum execution_kin
     *bench->at_start = *bench->service;
 }
 
-/* The other step that only waits, in the lease's place. */
-static void try_cells_of_capacity(struct bench *bench, bool *reached) {
-    uint32_t at = place_step(bench->at_start, STEP_LEASE, STEP_WAITING);
-    bench->at_start->execution.steps[at].kind = STEP_CAPACITY;
+/* Another step that only waits, in the place of the step of kind `old`. */
+static void try_cells_of_wait(struct bench *bench, enum step_kind old, enum step_kind kind,
+                              bool *reached) {
+    uint32_t at = place_step(bench->at_start, old, STEP_WAITING);
+    bench->at_start->execution.steps[at].kind = kind;
     for (unsigned phase = 0; phase < STEP_PHASE_COUNT; phase++) {
         for (unsigned event = 0; event < STEP_EVENT_COUNT; event++) {
-            try_cell(bench, STEP_CAPACITY, phase, event, reached);
+            try_cell(bench, kind, phase, event, reached);
         }
     }
 }
@@ -242,7 +243,8 @@ TEST(test_every_cell) {
         }
         if (kinds[k].leaves) {
             try_cell_of_latch(&bench, reached);
-            try_cells_of_capacity(&bench, reached);
+            try_cells_of_wait(&bench, STEP_LEASE, STEP_WRITABLE, reached);
+            try_cells_of_wait(&bench, STEP_WRITABLE, STEP_CAPACITY, reached);
             try_cells_of_before_switch(&bench, reached);
         }
         free(bench.at_start);

@@ -460,7 +460,7 @@ TEST(test_only_the_leader_knows_the_gates_of_a_replica_set, SHOWN) {
     pass(west_down, 155);
     group.state->spec.services[0].mode = MODE_AUTO;
     group.state->spec.services[0].mongo.used = true;
-    expect_course_part(0, "back to us-east-1, unless a gate of the replica set blocks that");
+    expect_course_part(0, "back to us-east-1, unless a gate of the database blocks that");
 }
 
 TEST(test_a_cold_standby_gets_the_users_of_a_dead_region, SHOWN) {

@@ -171,12 +171,13 @@ TEST(test_what_passes_is_done) {
 /* Nobody is asked whether a gate has a row: a new one gets it. */
 TEST(test_every_gate_has_a_row, SHOWN) {
     add_set(&group);
+    group.state->spec.services[0].database_count = 1;
     (void)is_ready();
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         const char *value;
         (void)result_of(gate_word((enum gate)gate), &value);
         bool of_the_death = gate == GATE_VERDICT || gate == GATE_CONFIRMED;
-        if (of_the_death != (value[0] == '\0')) {
+        if ((of_the_death || gate == GATE_DATABASE_SOURCE) != (value[0] == '\0')) {
             fail_msg("%s: '%s'", gate_word((enum gate)gate), value);
         }
     }

@@ -1,5 +1,5 @@
 # The pollers read the same targets that the executor changes, so their tests use its scene.
-foreach name : ['backup_history', 'dns_watch', 'fence_watch', 'inspector', 'name_watch', 'reach_watch', 'selftest', 'url_watch']
+foreach name : ['backup_history', 'database_lag', 'dns_watch', 'fence_watch', 'inspector', 'name_watch', 'reach_watch', 'selftest', 'url_watch']
   test(
     'watch_' + name,
     executable(

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/database.h"
 #include "core/state.h"
 
 enum command_kind {
@@ -129,6 +130,7 @@ struct command_decide {
     /* The leader's view of the service's replica set. It is all zero if the service has no set. */
     struct mongo_view mongo;
     struct plan plan;
+    struct database_finding databases[DATABASE_MAX];
 };
 
 /* Starts an automatic repair: the leader has read DNS records that point to a region which is voted
@@ -214,6 +216,7 @@ struct command_move {
     struct mongo_view mongo;
     struct plan plan;
     bool overrules; /* see struct execution */
+    struct database_finding databases[DATABASE_MAX];
 };
 
 struct command_override {

@@ -82,7 +82,7 @@
       "the destination isn't ready", \
       "the next region is not ready", GATE_NO_REGION) \
     X(REPLICATION_LAG, "replication_lag", true, MS, \
-      "the member to promote is at most `max_lag` behind, measured at most `max_lag_age` ago", \
+      "each member or standby to promote is at most `max_lag` behind, measured at most `max_lag_age` ago", \
       "the database may be too far behind", \
       "the database is too far behind", GATE_UNSAFE_DATABASE) \
     X(MONGO_MEMBER, "mongo_member", true, COUNT, \
@@ -124,7 +124,15 @@
     X(CLOCK, "clock", false, MS, \
       "a majority's clocks agree within 5 s, and the leader's is one of them", \
       "the nodes' clocks differ", \
-      "the nodes' clocks differ", NULL)
+      "the nodes' clocks differ", NULL) \
+    X(DATABASE_TARGET, "database_target", true, COUNT, \
+      "each of `databases` answers in the target region, without an obstacle", \
+      "a database in the destination can't be promoted", \
+      "a database can't take over", GATE_UNSAFE_DATABASE) \
+    X(DATABASE_SOURCE, "database_source", true, COUNT, \
+      "each of `databases` has one primary, which is the switchover's target or lists it as a follower. It can't be skipped; wait, or use a failover", \
+      "a database's primary can't hand over", \
+      NULL, GATE_UNSAFE_DATABASE)
 /* clang-format on */
 
 enum gate {
@@ -191,11 +199,17 @@ enum gate_unit gate_unit(enum gate gate);
 /* Whether the gate also applies to an operator's move, unless the operator skips it by name. */
 bool gate_is_manual(enum gate gate);
 /* Whether an operator may skip this gate. That is so for all gates except mongo_member and
- * mongo_majority. If one of those two fails, a promotion is impossible: there is no member to
- * promote, or no majority to elect it. */
+ * mongo_majority, without which a promotion is impossible, and database_source, without which a
+ * switchover would lose writes. */
 bool gate_is_skippable(enum gate gate);
-/* Whether the gate is about the replica set. Such gates don't apply to a service without a set. */
-bool gate_is_of_set(enum gate gate);
+/* Whether the gate is about the replica set or a watched database. */
+bool gate_is_of_database(enum gate gate);
+/* Whether the gate applied to the move whose reading this is. */
+bool gate_applies(enum gate gate, const struct gate_reading *reading);
+/* Copies gates into a log entry. A gate about watched databases that doesn't apply is left empty,
+ * because nodes below feature level 5 refuse an entry with more gates than they know. */
+void gates_copy_for_log(struct gate_reading to[GATE_COUNT],
+                        const struct gate_reading from[GATE_COUNT]);
 /* Returns the gate whose name is `text`, such as "mode", or GATE_COUNT if there is no such gate. */
 enum gate gate_from_word(const char *text);
 

@@ -59,6 +59,9 @@
 #define RUNBOOK_MAX 16                         /* per service */
 /* The most backups per service whose age Noctua can watch. */
 #define BACKUP_MAX 8
+#define DATABASE_MAX 4             /* watched databases of a service */
+#define DATABASE_READING_MAX 512   /* pairs of a watched database and a region, in a spec */
+#define DATABASE_TIME_MAX_MS 60000 /* a watched database's `interval` and `timeout` */
 #define BACKUP_MIN_SIZE_MAX (UINT64_C(1) << 46) /* the highest `min_size`: 64 TiB */
 #define RUN_STEP_MAX 16                         /* per runbook */
 #define RUN_INPUT_MAX 8                         /* per runbook */

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "core/command.h"
+#include "core/database.h"
 #include "core/mongo.h"
 #include "core/public_url.h"
 #include "core/reach.h"
@@ -94,6 +95,8 @@ struct report_opinion {
     struct report_checks checks;
     /* What the node got when it requested `public_url` in this region. From feature level 4 on. */
     struct url_finding public_url[URL_FAMILY_COUNT];
+    /* What the node has read from the service's watched databases here. From feature level 5 on. */
+    struct database_reading databases[DATABASE_MAX];
 };
 
 struct report_window {      /* A service's open confirm window, as this node knows it. */
@@ -255,6 +258,12 @@ struct policy_input {
     bool states_differ;
     uint64_t difference_index, differing_node_id;
 };
+
+/* Returns the node's report, and sets *ret_late_ms to the time since it arrived. Returns NULL if
+ * there is no report, or if the report is about another spec or older than REPORT_EXPIRE_MS. */
+const struct report *policy_current_report(const struct state *state,
+                                           const struct policy_input *input, uint32_t node,
+                                           uint64_t *ret_late_ms);
 
 #define POLICY_COMMAND_MAX 32
 

@@ -115,14 +115,14 @@ struct situation {
     bool had_errors;
     /* The move was decided because the users' region is dead, and no ruling has judged it yet. */
     bool is_confirmed_dead;
-    /* A move may have promoted a MongoDB member elsewhere, and the region to which users are sent
-     * has no member that is fit to become primary again. */
+    /* A move may have promoted a database elsewhere, and the region to which users are sent has no
+     * MongoDB member or watched database that is fit to become primary again. */
     bool cannot_return;
     /* The move has switched away from the users' region, so the nodes no longer run that region's
      * checks that have `standby: skip`. */
     bool has_lost_checks;
     bool runs_after_move; /* a runbook with the key `after` is running */
-    /* `is_set_unread`: the leader has no current view of the replica set. `is_dns_unread`: a zone's
+    /* `is_set_unread`: the leader has no current view of a database. `is_dns_unread`: a zone's
      * API hasn't answered the leader lately, and the latch can't send users to the move's
      * destination either. */
     bool is_set_unread, is_dns_unread;

@@ -221,6 +221,11 @@ static inline bool spec_has_latch(const struct spec_service *service) {
     return service->latch.bucket.id[0] != '\0';
 }
 
+/* Whether Noctua sees a database of the service: a replica set, or a watched database. */
+static inline bool spec_has_database(const struct spec_service *spec) {
+    return spec->mongo.used || spec->database_count > 0;
+}
+
 /* Whether a move promotes something: a replica set's primary, or the store of `before_switch`. */
 static inline bool spec_has_promotion(const struct spec_service *spec) {
     return spec_promotes(&spec->mongo) || spec->before_switch[0] != '\0';

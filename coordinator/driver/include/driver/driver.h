@@ -43,7 +43,7 @@ struct zone_reading {
     } signature;
 };
 
-struct database_reading {
+struct set_reading {
     /* The index in the spec of the primary's region, or NONE_INDEX if the primary is in no region
      * of the spec or there is no primary. */
     uint32_t primary_region;
@@ -80,7 +80,7 @@ struct driver_reading {
     bool obstacle_is_temporary; /* the obstacle may go away by itself */
     union {
         struct zone_reading zone;
-        struct database_reading database;
+        struct set_reading database;
     };
 };
 

@@ -33,6 +33,8 @@ struct executor_options {
     uint64_t (*tick_proposed_ms)(void *context);
     /* Returns how much longer the service's active region may hold a lease (executor/leases.h). */
     uint64_t (*lease_wait_ms)(void *context, uint32_t service);
+    /* Returns whether the step `writable` may end, and otherwise says what it waits for. */
+    bool (*is_writable)(void *context, uint32_t service, char why[REASON_SIZE]);
     void *context;
 };
 

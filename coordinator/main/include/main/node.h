@@ -27,6 +27,7 @@
 #include "replica/replica.h"
 #include "watch/backup_watch.h"
 #include "watch/capacity_watch.h"
+#include "watch/database_watch.h"
 #include "watch/dns_watch.h"
 #include "watch/fence_watch.h"
 #include "watch/finder.h"
@@ -37,7 +38,7 @@
 #include "watch/rehearsal_watch.h"
 #include "watch/served_watch.h"
 
-#define NODE_POLLER_COUNT 18
+#define NODE_POLLER_COUNT 19
 
 /* Times are CLOCK_BOOTTIME. */
 struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
@@ -109,6 +110,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     struct rehearsal_watch *rehearsal_watch;
     struct selftest *selftest;
     struct url_watch *url_watch;
+    struct database_watch *database_watch;
     struct served_watch *served_watch;
     struct reach_watch *reach_watch;
     struct receiver_reach *receiver_reach;

@@ -17,7 +17,7 @@
 #include "base/alarm.h"
 #include "explain/outage.h"
 
-#define CONCERN_KIND_MAX 64
+#define CONCERN_KIND_MAX 96
 
 /* A kind of concern, as docs/reference/alarms.md lists it. `meaning` and `remedy` are Markdown. In
  * them, "{name}" is a placeholder for the command that has this name in base/advice.def. */

@@ -26,6 +26,7 @@ struct move_preview {
     struct plan plan;
     struct gate_reading gates[GATE_COUNT];
     struct mongo_view mongo; /* what the nodes know of the service's replica set */
+    struct database_finding databases[DATABASE_MAX];
     /* If a person has declared members dead, the move forces a new config on the replica set. This
      * field is the index, in the view `mongo`, of the member to which that config would be sent.
      * Otherwise it is NONE_INDEX. */

@@ -20,10 +20,9 @@ void facts_view_set(const struct facts *facts, uint32_t service, struct mongo_vi
 void facts_fill_view_with_seeds(const struct facts *facts, uint32_t service,
                                 struct mongo_view *view);
 
-/* Returns the replication lag of the member that a move to region `to` would promote: how far it is
- * behind the newest write that a primary is known to have. Returns UINT64_MAX if the lag is
- * unknown, or if the service's moves promote no member. */
-uint64_t facts_set_lag_ms(const struct facts *facts, uint32_t service, uint32_t to);
+/* Returns the lag that the gate replication_lag reads for a move to region `to`. Returns UINT64_MAX
+ * if the lag is unknown, or if the service's moves promote no member and no watched database. */
+uint64_t facts_lag_ms(const struct facts *facts, uint32_t service, uint32_t to);
 
 /* Returns true if none of the servers in the spec's MongoDB `uri` is a member of the replica set.
  * In that case it writes to `text` what is wrong with one of these servers, for example that it is

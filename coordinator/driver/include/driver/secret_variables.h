@@ -1,6 +1,6 @@
 /* Finds the environment variables that hold secrets, so that runbooks' programs don't get them. */
-#ifndef EXECUTOR_SECRET_VARIABLES_H
-#define EXECUTOR_SECRET_VARIABLES_H
+#ifndef DRIVER_SECRET_VARIABLES_H
+#define DRIVER_SECRET_VARIABLES_H
 
 #include "base/buffer.h"
 #include "config/config.h"

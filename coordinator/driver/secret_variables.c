@@ -1,7 +1,7 @@
 /* Lists the environment variables that hold secrets (see secret_variables.h). The spec's secrets
  * come from needs_list, which also serves `noctuactl spec needs`. So a new spec key that holds a
  * secret needs no change here. */
-#include "secret_variables.h"
+#include "driver/secret_variables.h"
 
 #include <stdlib.h>
 

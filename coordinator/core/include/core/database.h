@@ -1,0 +1,82 @@
+/* Watched databases: the entries of a service's `databases`. Noctua has no driver for them. On each
+ * node a program reads every region's role and position (watch/database_watch.h), and the runbook
+ * `before_switch` promotes. This header has what a node reports about such a database, and what the
+ * leader concludes from all reports. See "Watched databases" in docs/internals/protocol.md. */
+#ifndef CORE_DATABASE_H
+#define CORE_DATABASE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "core/gate.h"
+
+#define DATABASE_OBSTACLE_SIZE 128
+
+/* The roles from DATABASE_CHANGING on are the database's own answers. */
+enum database_role {
+    DATABASE_UNREAD,  /* no reading has ended yet */
+    DATABASE_UNKNOWN, /* the program has failed */
+    DATABASE_CHANGING,
+    DATABASE_STANDBY,
+    DATABASE_PRIMARY,
+    DATABASE_ROLE_COUNT
+};
+
+/* What is known about one database in one region. */
+struct database_reading {
+    enum database_role role;
+    /* The node's applied log index when the reading began, and how long ago that was. */
+    uint64_t began_index, age_ms;
+    uint32_t followers; /* for a primary, a bitmask of the regions that stream from it */
+    /* How far the region is behind the database that has the service's latest writes, and how old
+     * that measurement is. A failed reading leaves the last measurement in place. */
+    bool has_lag;
+    uint64_t lag_ms, lag_age_ms;
+    /* Why a promotion would fail, or why the role is unknown. This is text from another system. */
+    char obstacle[DATABASE_OBSTACLE_SIZE];
+};
+
+/* The newest readings of one database, from all nodes. */
+struct database_view {
+    struct database_reading regions[REGION_MAX];
+    uint32_t primaries; /* a bitmask of regions */
+    bool is_read;       /* some reading has ended */
+};
+
+/* What the readings of one database say about a move's destination. The log entry that opens the
+ * move carries this, and state_apply computes the gates from it again. */
+struct database_finding {
+    enum database_role role;
+    bool has_obstacle;
+    /* Exactly one region is read as primary, and it is the destination or lists it as follower. */
+    bool can_hand_over;
+    uint64_t lag_ms, lag_age_ms; /* UINT64_MAX if unknown */
+};
+
+struct state;
+struct policy_input;
+
+static inline bool database_answers(enum database_role role) {
+    return role >= DATABASE_CHANGING;
+}
+
+const char *database_role_text(enum database_role role);
+
+void database_merge_view(const struct state *state, const struct policy_input *input,
+                         uint32_t service, uint32_t database, struct database_view *ret);
+
+/* Fills in a finding for each of the service's databases. `to` may be NONE_INDEX. Returns false if
+ * some database hasn't been read at all, as just after an election. */
+bool database_find(const struct state *state, const struct policy_input *input, uint32_t service,
+                   uint32_t to, struct database_finding ret[DATABASE_MAX]);
+
+/* Sets the gates database_target and replication_lag, if the service has watched databases. The
+ * second gate also covers the replica set, so it keeps a worse result that it already has. */
+void database_read_gates(const struct state *state, uint32_t service, uint32_t to,
+                         const struct database_finding findings[DATABASE_MAX],
+                         struct gate_reading gates[GATE_COUNT]);
+/* Returns the gate database_source, which applies only to a switchover. */
+struct gate_reading database_read_source_gate(const struct state *state, uint32_t service,
+                                              const struct database_finding findings[DATABASE_MAX]);
+
+#endif

@@ -1,0 +1,83 @@
+/* The concerns about the roles of watched databases: two primaries, none, or one outside the active
+ * region. rows.h describes how the function is called. */
+#include "explain/databases.h"
+
+#include "explain/target_advice.h"
+#include "explain/words.h"
+#include "rows.h"
+
+/* A database's own tools get this long to replace a primary within its region. */
+#define NO_PRIMARY_PAGE_AFTER_MS 45000
+
+/* Returns the alarm that the roles of one database call for, or ALARM_NONE. */
+static enum alarm judge_roles(const struct service *s, const struct database_view *view) {
+    if (__builtin_popcount(view->primaries) > 1) {
+        return ALARM_TWO_PRIMARIES;
+    }
+    enum database_role role = view->regions[s->active].role;
+    if (view->primaries == 0 && database_answers(role)) {
+        return ALARM_NO_PRIMARY; /* also in a move, whose runbook may have stopped halfway */
+    }
+    /* Otherwise a move or an outage has its own pages, with the commands that help. */
+    if (role == DATABASE_PRIMARY || role == DATABASE_UNREAD || s->suspect.open || s->half_moved ||
+        execution_is_moving(&s->execution)) {
+        return ALARM_NONE;
+    }
+    return view->primaries == 0 ? ALARM_NO_PRIMARY : ALARM_PRIMARY_ELSEWHERE;
+}
+
+static void say_two_primaries(const struct facts *facts, uint32_t service, uint32_t database,
+                              uint32_t primaries, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct spec_database *spec = &facts->state->spec.services[service].databases[database];
+    bool is_moving = execution_is_moving(&s->execution) && execution_kind_moves(s->execution.kind);
+    uint32_t wanted = is_moving ? s->execution.to : s->active;
+    uint32_t others = primaries & ~(UINT32_C(1) << wanted);
+    /* Wait for a second round of readings, since those of one round aren't simultaneous. */
+    concern->page_after_ms = (uint32_t)(2 * spec->interval_ms + spec->timeout_ms);
+    concern->needs_action = true;
+    concern_say(concern->text,
+                "%s has a second primary in %s. Keep the one in %s, %s. Stop the other's writes, "
+                "and save what only it has before you make it follow",
+                spec->name, region_name(facts->state, (uint32_t)__builtin_ctz(others)),
+                region_name(facts->state, wanted),
+                is_moving ? "where the service is moving" : "where the service is active");
+}
+
+/* The caller's `concern->alarm` says which of the three problems to look for. */
+bool concern_database_roles(const struct facts *facts, uint32_t service, struct concern *concern) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    const struct spec_service *spec = &state->spec.services[service];
+    for (uint32_t d = 0; d < spec->database_count && service_is_managed(s); d++) {
+        struct database_view view;
+        facts_view_database(facts, service, d, &view);
+        if (facts->policy == NULL || judge_roles(s, &view) != concern->alarm) {
+            continue;
+        }
+        concern_advise(concern, ADVICE(status, s->name));
+        if (concern->alarm == ALARM_TWO_PRIMARIES) {
+            say_two_primaries(facts, service, d, view.primaries, concern);
+        } else {
+            concern->page_after_ms = NO_PRIMARY_PAGE_AFTER_MS;
+            database_say_role(facts, service, d, s->active, &view.regions[s->active],
+                              concern->text);
+        }
+        if (concern->alarm == ALARM_PRIMARY_ELSEWHERE) {
+            uint32_t primary = (uint32_t)__builtin_ctz(view.primaries);
+            const char *there = region_name(state, primary);
+            concern_say(concern->text, ", and its primary is in %s", there);
+            if (!view.regions[primary].has_lag) {
+                concern_say(concern->text, ", which may lack the latest writes");
+            }
+            if (concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, primary)) {
+                concern_advise(concern, ADVICE(switchover, s->name, there));
+            }
+        }
+        if (spec->mode == MODE_OBSERVE && concern->alarm != ALARM_TWO_PRIMARIES) {
+            concern->alarm = ALARM_NONE;
+        }
+        return true;
+    }
+    return false;
+}

@@ -1,0 +1,69 @@
+/* Answers questions about watched databases (see explain/databases.h). */
+#include "explain/databases.h"
+
+#include <assert.h>
+
+#include "explain/group.h"
+#include "explain/words.h"
+
+void facts_view_database(const struct facts *facts, uint32_t service, uint32_t database,
+                         struct database_view *ret) {
+    struct policy_input own;
+    database_merge_view(facts->state, facts_policy_input(facts, &own), service, database, ret);
+}
+
+void database_say_role(const struct facts *facts, uint32_t service, uint32_t database,
+                       uint32_t region, const struct database_reading *reading,
+                       char text[CONCERN_TEXT_SIZE]) {
+    concern_say(text, "%s in %s is %s",
+                facts->state->spec.services[service].databases[database].name,
+                region_name(facts->state, region), database_role_text(reading->role));
+    if (reading->obstacle[0] != '\0' && !facts->for_http) {
+        concern_say(text, " (%s)", reading->obstacle);
+    }
+}
+
+bool databases_are_writable(const struct facts *facts, uint32_t service,
+                            char why[CONCERN_TEXT_SIZE]) {
+    const struct execution *execution = &facts->state->services[service].execution;
+    const struct step *step = execution_find_step(execution, STEP_WRITABLE);
+    assert(step != NULL);
+    /* A failover can't wait for an old primary that it may be unable to reach. */
+    bool must_be_alone = execution->kind == EXECUTION_SWITCHOVER;
+    for (uint32_t d = 0; d < facts->state->spec.services[service].database_count; d++) {
+        struct database_view view;
+        facts_view_database(facts, service, d, &view);
+        const struct database_reading *there = &view.regions[execution->to];
+        uint32_t others = view.primaries & ~(UINT32_C(1) << execution->to);
+        if (there->began_index < step->start_index) {
+            concern_say(why, "the databases are being read again");
+            return false;
+        }
+        if (there->role != DATABASE_PRIMARY || (must_be_alone && others != 0)) {
+            uint32_t region =
+                there->role != DATABASE_PRIMARY ? execution->to : (uint32_t)__builtin_ctz(others);
+            concern_say(why, "after before_switch, ");
+            database_say_role(facts, service, d, region, &view.regions[region], why);
+            return false;
+        }
+    }
+    return true;
+}
+
+bool databases_may_lose(enum execution_kind kind, const struct gate_reading gates[GATE_COUNT],
+                        uint64_t *ret_ms) {
+    const struct gate_reading *lag = &gates[GATE_REPLICATION_LAG];
+    if (kind != EXECUTION_FAILOVER ||
+        !gate_applies(GATE_DATABASE_TARGET, &gates[GATE_DATABASE_TARGET])) {
+        return false;
+    }
+    /* The primary may have taken writes since the lag was measured. */
+    *ret_ms = lag->value == UINT64_MAX ? UINT64_MAX : lag->value + lag->age_ms;
+    return true;
+}
+
+bool databases_may_have_lost(const struct move *move, uint64_t *ret_ms) {
+    bool has_effect = move->result == RESULT_DONE || move->result == RESULT_RELEASED ||
+                      move->result == RESULT_HALF_MOVED;
+    return has_effect && databases_may_lose(move->kind, move->gates, ret_ms);
+}

@@ -1,0 +1,29 @@
+/* Questions about a service's watched databases (core/database.h). */
+#ifndef EXPLAIN_DATABASES_H
+#define EXPLAIN_DATABASES_H
+
+#include "explain/concern.h"
+#include "explain/facts.h"
+
+/* The leader has the readings of all nodes, and any other node only its own. */
+void facts_view_database(const struct facts *facts, uint32_t service, uint32_t database,
+                         struct database_view *ret);
+
+/* Appends a text such as "ledger in us-west-2 is standby (Patroni is paused)". The program's own
+ * words are left out for the HTTP port. */
+void database_say_role(const struct facts *facts, uint32_t service, uint32_t database,
+                       uint32_t region, const struct database_reading *reading,
+                       char text[CONCERN_TEXT_SIZE]);
+
+/* Whether the step `writable` of the open move may end. If not, appends what the step waits for. */
+bool databases_are_writable(const struct facts *facts, uint32_t service,
+                            char why[CONCERN_TEXT_SIZE]);
+
+/* Returns false unless a move with these gates may lose acknowledged writes of a watched database.
+ * Otherwise *ret_ms is the longest span of such writes, or UINT64_MAX if that is unknown. */
+bool databases_may_lose(enum execution_kind kind, const struct gate_reading gates[GATE_COUNT],
+                        uint64_t *ret_ms);
+/* The same for a move that has ended. One that has changed nothing has lost nothing. */
+bool databases_may_have_lost(const struct move *move, uint64_t *ret_ms);
+
+#endif

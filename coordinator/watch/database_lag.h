@@ -1,0 +1,65 @@
+/* Works out the roles and lags of one watched database from this node's readings. The functions are
+ * pure. See "Watched databases" in docs/internals/protocol.md.
+ *
+ * The *source* is the region whose database has the service's latest writes. All times are those of
+ * this node's stopwatch. */
+#ifndef WATCH_DATABASE_LAG_H
+#define WATCH_DATABASE_LAG_H
+
+#include "base/error.h"
+#include "core/database.h"
+#include "core/spec.h"
+
+#define DATABASE_MARK_MAX 32
+
+/* The result of one run of the program. */
+struct database_answer {
+    uint64_t began_ms, began_index;
+    enum database_role role;
+    uint64_t position, lag_ms; /* UINT64_MAX if the program has printed none */
+    uint32_t followers;
+    char obstacle[DATABASE_OBSTACLE_SIZE];
+};
+
+/* A reading in which the source answered as primary. */
+struct database_mark {
+    uint64_t began_ms, ended_ms; /* 0 if the mark is unused */
+    uint64_t live_ms;            /* when it began, by the history's `live_ms` */
+    uint64_t position;
+    uint32_t followers;
+};
+
+struct database_region {
+    struct database_answer answer; /* the last one */
+    bool has_lag;
+    uint64_t lag_ms;
+    uint64_t lag_live_ms; /* when the lag was true, by the history's `live_ms` */
+    uint64_t reached_ms;  /* when the newest mark began that this region has reached, or 0 */
+};
+
+struct database_history {
+    uint32_t active, source;
+    uint64_t source_ms; /* since when `source` has been the source */
+    uint64_t now_ms;
+    /* A clock for the ages of lags. It stands still while the source's region is voted down and
+     * its database doesn't answer as primary, because no new reading can come during `confirm`. */
+    uint64_t live_ms;
+    struct database_mark marks[DATABASE_MARK_MAX]; /* the newest first */
+    struct database_region regions[REGION_MAX];
+};
+
+/* Reads what a program has printed into `role` and the members after it. */
+enum error_code database_parse_answer(const struct spec *spec, const char *text,
+                                      struct database_answer *ret, struct error *error);
+
+void database_history_init(struct database_history *history, uint32_t active, uint64_t now_ms);
+/* Call this often, and before each of the following two functions. */
+void database_history_advance(struct database_history *history, uint32_t active,
+                              bool is_source_down, uint64_t now_ms);
+/* `is_settled` is false while a move may have promoted a region that isn't active. */
+void database_history_add(struct database_history *history, const struct spec_database *spec,
+                          uint32_t region, const struct database_answer *answer, bool is_settled);
+struct database_reading database_history_read(const struct database_history *history,
+                                              uint32_t region);
+
+#endif

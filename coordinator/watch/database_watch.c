@@ -1,0 +1,273 @@
+/* Runs the programs that read the watched databases (see watch/database_watch.h). */
+#include "watch/database_watch.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/allocate.h"
+#include "base/text.h"
+#include "core/move.h"
+#include "database_lag.h"
+#include "driver/secret_variables.h"
+#include "poller/reach_record.h"
+#include "program/query.h"
+
+#define TICK_MS 100
+/* Starting a program stops the loop for about a millisecond, so a tick starts only so many. */
+#define STARTS_PER_TICK_MAX 16
+#define HURRIED_MS 500 /* the interval while a move waits for the readings */
+
+/* The readings of one database in one region. */
+struct reader {
+    struct program_query *query; /* NULL unless the program runs */
+    uint64_t began_ms, began_index, due_ms;
+};
+
+struct watched {
+    uint64_t id; /* see identify_database */
+    uint32_t service, database;
+    struct database_history history;
+    struct reader readers[REGION_MAX];
+};
+
+struct database_watch {
+    struct poller poller;
+    const struct node_config *config;
+    void (*on_news)(void *context);
+    struct buffer secret_variables;
+    struct watched *watched[SERVICE_MAX * DATABASE_MAX];
+    uint32_t count;
+    uint32_t first;       /* where the next tick begins, so that every database gets its turn */
+    uint32_t start_count; /* in this tick */
+};
+
+static uint32_t active_region(const struct state *state, uint32_t service) {
+    return state->services[service].adopted ? state->services[service].active
+                                            : state->spec.services[service].home;
+}
+
+/* Returns the move's step `writable` if that is waiting for readings, or else NULL. */
+static const struct step *find_waiting_step(const struct service *service) {
+    const struct step *step = execution_find_step(&service->execution, STEP_WRITABLE);
+    return step != NULL && step->phase == STEP_INTENDED ? step : NULL;
+}
+
+/* --- one reading --- */
+
+static void end_reading(struct database_watch *watch, struct watched *watched, uint32_t region,
+                        const char *output, struct error *error) {
+    const struct state *state = poller_state(&watch->poller);
+    const struct service *s = &state->services[watched->service];
+    const struct spec_database *spec =
+        &state->spec.services[watched->service].databases[watched->database];
+    struct reader *reader = &watched->readers[region];
+    struct database_answer answer = {
+        .began_ms = reader->began_ms, .began_index = reader->began_index, .role = DATABASE_UNKNOWN};
+    if (output == NULL || database_parse_answer(&state->spec, output, &answer, error) != ERROR_OK) {
+        (void)snprintf(answer.obstacle, sizeof answer.obstacle, "%.*s", DATABASE_OBSTACLE_SIZE - 1,
+                       error->message);
+    }
+    program_query_destroy(reader->query);
+    reader->query = NULL;
+    bool is_settled =
+        !s->promoted_away && (s->execution.to == s->active || !move_has_promoted(&s->execution));
+    database_history_add(&watched->history, spec, region, &answer, is_settled);
+
+    /* A lag is most exact if the standby is read just after the source. So the source's answer
+     * makes the others due, and their own time comes a little later. */
+    bool is_source = region == watched->history.source;
+    reader->due_ms = reader->began_ms + spec->interval_ms + (is_source ? 0 : spec->interval_ms / 4);
+    for (uint32_t r = 0; is_source && answer.role == DATABASE_PRIMARY && r < REGION_MAX; r++) {
+        watched->readers[r].due_ms = r == region ? reader->due_ms : 0;
+    }
+    if (find_waiting_step(s) != NULL) {
+        watch->on_news(watch->poller.options.proposer.context);
+    }
+}
+
+static void begin_reading(struct database_watch *watch, struct watched *watched, uint32_t region) {
+    const struct state *state = poller_state(&watch->poller);
+    const struct spec_service *spec = &state->spec.services[watched->service];
+    const struct program_request request = {
+        .id = "",
+        .command = spec->databases[watched->database].program,
+        .programs = watch->config->programs,
+        .service = spec->name,
+        .from = "",
+        .to = "",
+        .move_kind = "",
+        .epoch = state->services[watched->service].epoch,
+        .uses_proxy = watch->config->programs_use_proxy,
+        .secret_variables = watch->secret_variables.data,
+    };
+    struct reader *reader = &watched->readers[region];
+    struct error error = {ERROR_NO_MEMORY, "out of memory"};
+    *reader =
+        (struct reader){.began_ms = watched->history.now_ms, .began_index = state->applied_index};
+    watch->start_count++;
+    if (watch->secret_variables.failed ||
+        program_query_start(&request, state->spec.regions[region].name, &reader->query, &error) !=
+            ERROR_OK) {
+        end_reading(watch, watched, region, NULL, &error);
+    }
+}
+
+static void follow_reading(struct database_watch *watch, struct watched *watched, uint32_t region,
+                           uint64_t timeout_ms) {
+    const struct reader *reader = &watched->readers[region];
+    const char *output = NULL;
+    struct error error;
+    char limit[TEXT_DURATION_SIZE];
+    if (program_query_has_ended(reader->query, &output, &error)) {
+        end_reading(watch, watched, region, output, &error);
+    } else if (watched->history.now_ms - reader->began_ms >= timeout_ms) {
+        (void)error_set(&error, ERROR_TIMEOUT, "the program didn't end within its timeout of %s",
+                        text_from_duration_ms(timeout_ms, limit));
+        end_reading(watch, watched, region, NULL, &error);
+    }
+}
+
+/* --- all databases --- */
+
+static void advance_history(const struct database_watch *watch, struct watched *watched) {
+    const struct state *state = poller_state(&watch->poller);
+    enum standing source = standing_of(state, watched->service, watched->history.source);
+    database_history_advance(&watched->history, active_region(state, watched->service),
+                             !standing_is_alive(source), poller_now_ms(&watch->poller));
+}
+
+static bool is_due(const struct reader *reader, const struct step *waiting, uint64_t now_ms) {
+    return now_ms >= reader->due_ms ||
+           (waiting != NULL && (reader->began_index < waiting->start_index ||
+                                now_ms >= reader->began_ms + HURRIED_MS));
+}
+
+static void read_database(struct database_watch *watch, struct watched *watched) {
+    const struct state *state = poller_state(&watch->poller);
+    const struct spec_service *spec = &state->spec.services[watched->service];
+    const struct step *waiting = find_waiting_step(&state->services[watched->service]);
+    advance_history(watch, watched);
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        const struct reader *reader = &watched->readers[r];
+        if (reader->query != NULL) {
+            follow_reading(watch, watched, r, spec->databases[watched->database].timeout_ms);
+        } else if (watch->start_count < STARTS_PER_TICK_MAX &&
+                   spec_may_serve(&state->spec, watched->service, r) &&
+                   is_due(reader, waiting, watched->history.now_ms)) {
+            begin_reading(watch, watched, r);
+        }
+    }
+}
+
+static void read_databases(struct poller *poller) {
+    struct database_watch *watch = (struct database_watch *)poller;
+    poller_follow_spec(poller);
+    uint32_t first = watch->first;
+    watch->start_count = 0;
+    for (uint32_t i = 0; i < watch->count; i++) {
+        uint32_t index = (first + i) % watch->count;
+        watch->first = watch->start_count < STARTS_PER_TICK_MAX ? index : watch->first;
+        read_database(watch, watch->watched[index]);
+    }
+    if (watch->count > 0) {
+        poller_continue_in(poller, TICK_MS);
+    }
+}
+
+/* Returns a hash of all that gives a database's readings their meaning. If a new spec leaves the
+ * hash unchanged, the lags are kept: they can't be measured again while the source is down. */
+static uint64_t identify_database(const struct spec *spec, uint32_t service, uint32_t database) {
+    uint64_t id = reach_id_add(REACH_ID_START, spec->services[service].name);
+    id = reach_id_add(id, spec->services[service].databases[database].name);
+    id = reach_id_add(id, spec->services[service].databases[database].program);
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        id = reach_id_add(id, spec_may_serve(spec, service, r) ? spec->regions[r].name : "-");
+    }
+    return id;
+}
+
+/* Removes the database with this ID from the `count` old ones and returns it, or makes a new one.
+ */
+static struct watched *take_watched(struct watched **old, uint32_t count, uint64_t id) {
+    for (uint32_t i = 0; i < count; i++) {
+        struct watched *found = old[i];
+        if (found != NULL && found->id == id) {
+            old[i] = NULL;
+            return found;
+        }
+    }
+    return allocate_zeroed(sizeof(struct watched));
+}
+
+static void destroy_watched(struct watched **all, uint32_t count) {
+    for (uint32_t i = 0; i < count; i++) {
+        for (uint32_t r = 0; all[i] != NULL && r < REGION_MAX; r++) {
+            program_query_destroy(all[i]->readers[r].query);
+        }
+        free(all[i]);
+    }
+}
+
+/* The poller also calls this after a change of leader, which changes nothing here. */
+static void follow_spec(struct poller *poller) {
+    struct database_watch *watch = (struct database_watch *)poller;
+    const struct state *state = poller_state(poller);
+    struct watched *old[ARRAY_LENGTH(watch->watched)];
+    uint32_t old_count = watch->count;
+    memcpy(old, watch->watched, sizeof old);
+    watch->count = 0;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        for (uint32_t d = 0; d < state->spec.services[s].database_count; d++) {
+            uint64_t id = identify_database(&state->spec, s, d);
+            struct watched *watched = take_watched(old, old_count, id);
+            if (watched->id != id) {
+                database_history_init(&watched->history, active_region(state, s),
+                                      poller_now_ms(poller));
+            }
+            watched->id = id;
+            watched->service = s;
+            watched->database = d;
+            watch->watched[watch->count++] = watched;
+        }
+    }
+    destroy_watched(old, old_count);
+    buffer_finish(&watch->secret_variables);
+    if (watch->count > 0) {
+        secret_variables_list(state, watch->config, &watch->secret_variables);
+        poller_continue_in(poller, 0);
+    }
+}
+
+static void close_watch(struct poller *poller) {
+    struct database_watch *watch = (struct database_watch *)poller;
+    destroy_watched(watch->watched, watch->count);
+    watch->count = 0;
+    buffer_finish(&watch->secret_variables);
+}
+
+struct database_watch *database_watch_create(const struct poller_options *options,
+                                             const struct node_config *config,
+                                             void (*on_news)(void *context)) {
+    static const struct poller_ops ops = {
+        .poll = read_databases, .reset = follow_spec, .close = close_watch};
+    struct database_watch *watch = poller_create(sizeof *watch, &ops, options);
+    watch->config = config;
+    watch->on_news = on_news;
+    return watch;
+}
+
+void database_watch_add_to_report(struct database_watch *watch, struct report *report) {
+    if (watch->poller.is_closing) {
+        return;
+    }
+    poller_follow_spec(&watch->poller);
+    for (uint32_t i = 0; i < watch->count; i++) {
+        struct watched *watched = watch->watched[i];
+        advance_history(watch, watched);
+        for (uint32_t r = 0; r < report->region_count; r++) {
+            report->opinions[watched->service][r].databases[watched->database] =
+                database_history_read(&watched->history, r);
+        }
+    }
+}

@@ -1,0 +1,176 @@
+"""Watched databases whose programs misbehave, and the manual's program for plain PostgreSQL."""
+
+import json
+import re
+import subprocess
+import time
+
+import noctua
+import postgres
+import pytest
+from conftest import running_group, serve
+from postgres import EAST, WEST
+
+SPEC = """    databases:
+      ledger: {program: db.sh, interval: 1s, timeout: 2s}
+    before_switch: prepare
+    runbooks:
+      prepare: [{run: db.sh promote}]
+"""
+# Each argument names a script that the test has written.
+PROGRAM = '#!/bin/sh\ncd {}\n. "./$1"\n'
+PRIMARY = f"""echo '{{"role": "primary", "position": 7, "followers": ["{WEST}"]}}'"""
+STANDBY = """echo '{"role": "standby", "position": 7}'"""
+
+
+def write_scripts(group, **scripts):
+    for name, text in scripts.items():
+        (group.directory / "new").write_text(text)
+        (group.directory / "new").rename(group.directory / {"east": EAST, "west": WEST}.get(name, name))
+
+
+@pytest.fixture
+def group(tmp_path, world):
+    def prepare(group):
+        program = group.directory / "bin" / "db.sh"
+        program.parent.mkdir(mode=0o755)
+        program.write_text(PROGRAM.format(group.directory))
+        program.chmod(0o755)
+        write_scripts(group, east=PRIMARY, west=STANDBY, promote="true")
+        for node in group.nodes.values():
+            node.write_config(more=f"programs: {program.parent}")
+
+    with running_group(tmp_path / "group", world, prepare) as group:
+        group.wait_for_level()
+        serve(group, extra=SPEC)
+        wait_for_row(group, WEST, lambda row: row["lag_ms"] == 0)
+        yield group
+
+
+def wait_for_row(group, region, holds):
+    def found():
+        return next((row for row in group.detail()["databases"] if row["region"] == region and holds(row)), None)
+    return noctua.wait_until(found, 40, f"the reading of {region}")
+
+
+def test_users_are_sent_only_to_a_database_that_is_read_as_primary(group, world):
+    """The runbook succeeds, but promotes nothing."""
+    write_scripts(group, east="echo password hunter2 >&2; exit 3")
+    world.region(EAST, "refuse")
+    noctua.wait_until(lambda: f"ledger in {WEST} is standby" in group.ctl("status", "nocturnal").stdout, 40,
+                      "the step `writable` says why it waits")
+    choices = group.ctl("explain", "nocturnal").stdout
+    assert "--step writable" in choices and "to run before_switch again" in choices
+    assert group.service()["active"] == EAST and world.dig() == [noctua.ADDRESSES[EAST]]
+    leader = group.wait_for_leader()
+    assert "hunter2" in group.ctl("status", "nocturnal").stdout
+    assert "hunter2" not in leader.get("/status")[1] + leader.get("/services/nocturnal")[1]
+    assert f'noctua_database_primary{{service="nocturnal",database="ledger",region="{WEST}"}} 0' in leader.get(
+        "/metrics")[1]
+    write_scripts(group, west=PRIMARY)
+    assert group.wait_for_end()["result"] == "done" and world.dig() == [noctua.ADDRESSES[WEST]]
+    assert group.ask("history")["moves"][0]["lost"].startswith("up to ")
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("script, words", [
+    ("trap '' TERM; echo $$ >> pids; sleep 600", "didn't end within its timeout"),
+    ("yes", "printed more than 4096 bytes"),
+    ("yes >&2", "printed more than 4096 bytes"),
+    ("echo primary", "isn't one JSON object"),
+    (f"{STANDBY}; echo no login >&2; exit 2", "ended with status 2: no login"),
+], ids=["hangs", "floods", "floods-errors", "nonsense", "fails"])
+def test_a_bad_program_makes_the_role_unknown_and_delays_nothing_else(group, world, script, words):
+    write_scripts(group, west=script)
+    assert words in wait_for_row(group, WEST, lambda row: row["role"] == "unknown")["trouble"]
+    assert "database_target" in [row["what"] for row in group.ask("ready", "nocturnal", check=False)["rows"]
+                                 if row["result"] == "FAIL"]
+    write_scripts(group, east=STANDBY)
+    wait_for_row(group, EAST, lambda row: row["role"] == "standby")
+    write_scripts(group, west=STANDBY)
+    wait_for_row(group, WEST, lambda row: row["role"] == "standby")
+    for pid in (group.directory / "pids").read_text().split() if "pids" in script else []:
+        noctua.wait_until(lambda: subprocess.run(["pgrep", "-g", pid], capture_output=True, check=False).returncode,
+                          20, "the hung program and its child are gone")
+
+
+def test_a_switchover_that_leaves_no_primary_says_so(group):
+    write_scripts(group, promote=f"cp {WEST} {EAST}; exit 1")
+    group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
+    noctua.wait_until(lambda: "DATABASE DOWN" in group.ctl("status", check=False).stdout, 40, "status says so")
+
+
+def test_patronis_settings_as_people_save_them(tmp_path):
+    def read(text):
+        (tmp_path / "patroni.conf").write_bytes(text.encode())
+        return subprocess.run([postgres.PROGRAM, "--config", tmp_path / "patroni.conf", "status", "b"], text=True,
+                              capture_output=True, timeout=60, check=False).stderr
+
+    port, = noctua.free_ports(1)
+    clean = f"[settings]\nslot = x\ncatch_up = 5\n[a]\na1 = http://127.0.0.1:{port} a:1\n" \
+            f"[b]\nb1 = http://127.0.0.1:{port} b:1\n"
+    assert "b1: [Errno 111] Connection refused" in read(clean)
+    assert read("\ufeff" + clean.replace("\n", "\r\n").replace(" = ", "\t=\t")) == read(clean)
+    assert "catch_up is a number" in read(clean.replace("catch_up = 5", "  catch_up = soon"))
+    assert "names all differ" in read(clean.replace("b1", "a1"))
+    assert f"ca: can't read {tmp_path}/x" in read(clean.replace("slot", "ca"))
+
+
+@pytest.mark.slow
+def test_a_new_leader_knows_the_lag_although_the_source_is_dead(group, world):
+    group.ctl("veto", "nocturnal", "--for", "10m", "--reason", "test")
+    time.sleep(2)  # every node has measured the lag
+    write_scripts(group, east="exit 1", promote=f"cat > {WEST} <<'END'\n{PRIMARY}\nEND\n")
+    world.region(EAST, "refuse")
+    leader = group.wait_for_leader()
+    leader.kill()
+    group.wait_for_leader(besides=[leader.name])
+    leader.start()
+    group.apply_spec(extra=SPEC, cooldown="1s")
+    group.ctl("unveto", "nocturnal")
+    group.wait_for_active(WEST, 40)
+
+
+@pytest.mark.slow
+@pytest.mark.real
+def test_the_manuals_program_for_plain_postgresql(own_network, tmp_path):
+    if why := postgres.why_unavailable():
+        pytest.skip(why)
+    page = (noctua.ROOT / "docs" / "topics" / "databases.md").read_text()
+    program = tmp_path / "status.sh"
+    program.write_text(re.search(r"(?s)```sh\n(#!/bin/sh\n.*?)```", page)[1])
+    ports = dict(zip((EAST, WEST), noctua.free_ports(2)))
+    (tmp_path / "services").write_text("".join(f"[{region}]\nhost=127.0.0.1\nport={port}\nuser=postgres\n"
+                                               for region, port in ports.items()))
+    program.write_text(program.read_text().replace("/etc/noctua/pg_service.conf", str(tmp_path / "services")))
+
+    def run(name, *arguments):
+        subprocess.run([*postgres.as_machine(), f"{postgres.BINARIES}/{name}", *arguments], check=True,
+                       capture_output=True, timeout=120)
+
+    def start(region):
+        command = [f"{postgres.BINARIES}/postgres", "-D", tmp_path / region, "-p", ports[region], "-k", "", "-c",
+                   f"cluster_name={region}", "-c", "dynamic_shared_memory_type=sysv"]
+        server = noctua.Process(region, [*postgres.as_machine(), *command], tmp_path / "log")
+        server.start()
+        noctua.wait_until(lambda: postgres.query(ports[region], "select 1"), 60, f"{region} answers")
+        return server
+
+    def read(region):
+        done = subprocess.run(["sh", program, region], capture_output=True, text=True, timeout=60, check=False)
+        return json.loads(done.stdout) if done.returncode == 0 else None
+
+    run("initdb", "-N", "-U", "postgres", tmp_path / EAST)
+    east = start(EAST)
+    assert read(EAST)["followers"] == []
+    run("pg_basebackup", "-NR", "-c", "fast", "-d", f"host=127.0.0.1 port={ports[EAST]} user=postgres", "-D",
+        tmp_path / WEST)
+    west = start(WEST)
+    primary = noctua.wait_until(lambda: read(EAST)["followers"] == [WEST] and read(EAST), 60, "the standby is listed")
+    assert primary["role"] == "primary" and isinstance(primary["position"], int) and read(WEST)["role"] == "standby"
+    noctua.wait_until(lambda: read(WEST)["position"] >= primary["position"], 60, "the standby has caught up")
+    east.kill()
+    noctua.wait_until(lambda: read(EAST) is None, 60, "a dead server fails the program")
+    postgres.query(ports[WEST], "select pg_promote()")
+    assert read(WEST)["role"] == "primary"
+    west.kill()

@@ -1,0 +1,234 @@
+"""Real PostgreSQL: a Patroni cluster with its etcd in each serving region, and clients that count their rows.
+
+The clusters need a network namespace without a way out, such as the fixture `own_network`."""
+
+import contextlib
+import glob
+import itertools
+import json
+import pwd
+import shutil
+import signal
+import subprocess
+import sys
+import threading
+import time
+from pathlib import Path
+
+import noctua
+from processes import ENDS_WITH_US, Process, free_ports, wait_until
+
+try:
+    import psycopg2
+except ImportError:
+    psycopg2 = None
+
+EAST, WEST = noctua.REGIONS[:2]
+PROGRAM = noctua.ROOT / "deploy" / "patroni" / "patroni"
+BINARIES = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
+START_S = 120
+SPEC = """    databases:
+      ledger: {{program: patroni status{}}}
+    before_switch: prepare-region
+    runbooks:
+      prepare-region: [{{run: patroni promote}}]
+      stop-old-primary: [{{run: patroni stop, on_failure: stop}}]
+      region-is-back: [{{run: patroni follow, on_failure: stop}}]
+"""
+
+
+def why_unavailable():
+    if not (psycopg2 and BINARIES and shutil.which("patroni") and shutil.which("etcd")):
+        return "no Patroni: run deploy/bootstrap/install demo-postgres"
+    return None
+
+
+def as_machine():
+    """A command's wrapper. The command runs as the user postgres, with its caller's files. Killing the wrapper ends
+    all of the command's processes at once, as a loss of power does."""
+    user = pwd.getpwnam("postgres")
+    return [*ENDS_WITH_US, "unshare", f"--map-user={user.pw_uid}", f"--map-group={user.pw_gid}", "--ipc", "--pid",
+            "--kill-child", "--mount-proc"]
+
+
+def connect(port):
+    connection = psycopg2.connect(host="127.0.0.1", port=port, user="postgres", sslmode="disable", connect_timeout=2,
+                                  tcp_user_timeout=2000)
+    connection.autocommit = True
+    return connection
+
+
+def query(port, statement):
+    """Returns the first column, or None if the server refuses."""
+    with contextlib.suppress(psycopg2.Error), contextlib.closing(connect(port)) as connection:
+        cursor = connection.cursor()
+        cursor.execute(statement)
+        return [row[0] for row in cursor.fetchall()] if cursor.description else []
+    return None
+
+
+class Cluster:
+    """Patroni's API needs TLS, and for changes a login and a client certificate. Others reach the API and the server
+    at `far_api` and `far_sql`."""
+
+    def __init__(self, directory, region, round_trip_ms, wrapper):
+        self.directory, self.region, self.member = directory / region, region, f"{region}-db"
+        self.directory.mkdir()
+        self.ports = self.api, self.sql, self.etcd, etcd_peer = free_ports(4)
+        self.far_api, self.far_sql = free_ports(2) if round_trip_ms else (self.api, self.sql)
+        self.links = [Process("a link", [*ENDS_WITH_US, sys.executable, Path(__file__).with_name("distance.py"), far,
+                                         near, round_trip_ms], self.directory / "links.log")
+                      for far, near in [(self.far_api, self.api), (self.far_sql, self.sql)] if round_trip_ms]
+        url, peer_url = f"http://127.0.0.1:{self.etcd}", f"http://127.0.0.1:{etcd_peer}"
+        self.store = Process("etcd", [*wrapper, *ENDS_WITH_US, "etcd", f"--data-dir={self.directory}/etcd",
+                                      f"--listen-client-urls={url}", f"--advertise-client-urls={url}",
+                                      f"--listen-peer-urls={peer_url}", f"--initial-advertise-peer-urls={peer_url}",
+                                      f"--initial-cluster=default={peer_url}"], self.directory / "etcd.log")
+        # With PGHOST, no connection can end up at the socket of the machine's own server.
+        self.patroni = Process("Patroni", [*wrapper, *as_machine(), "patroni", self.directory / "patroni.yml"],
+                               self.directory / "patroni.log",
+                               {"PGHOST": str(self.directory), "HOME": str(self.directory), "LC_ALL": "C.UTF-8"})
+
+    def configure(self, **dynamic):
+        api, sql, tls = f"127.0.0.1:{self.api}", f"127.0.0.1:{self.sql}", self.directory.parent
+        (self.directory / "patroni.yml").write_text(json.dumps({
+            "scope": self.region, "name": self.member, "etcd3": {"host": f"127.0.0.1:{self.etcd}"},
+            "watchdog": {"mode": "off"},
+            "restapi": {"listen": api, "connect_address": api, "certfile": f"{tls}/tls.pem",
+                        "keyfile": f"{tls}/tls.key", "cafile": f"{tls}/tls.pem", "verify_client": "optional",
+                        "authentication": {"username": "noctua", "password": "password"}},
+            "bootstrap": {"initdb": ["data-checksums", "no-sync"],
+                          "dcs": {"postgresql": {"use_pg_rewind": True, "parameters": {"wal_keep_size": "256MB"}},
+                                  **dynamic}},
+            "postgresql": {"listen": sql, "connect_address": sql, "bin_dir": BINARIES,
+                           "data_dir": f"{self.directory}/data", "pgpass": f"{self.directory}/pgpass",
+                           "authentication": {"superuser": {"username": "postgres"},
+                                              "replication": {"username": "replicator"}},
+                           "parameters": {"unix_socket_directories": "", "shared_buffers": "16MB",
+                                          "dynamic_shared_memory_type": "sysv"},
+                           "pg_hba": ["host all all all trust", "host replication all all trust"],
+                           "basebackup": [{"checkpoint": "fast"}, "no-sync"]}}))
+
+    def start(self):
+        (self.directory / "data" / "postmaster.pid").unlink(missing_ok=True)  # its pid is of another namespace
+        for process in (self.store, self.patroni, *self.links):
+            process.start()
+
+    def kill(self):
+        for process in (self.patroni, self.store, *self.links):
+            process.kill()
+
+    def stall(self, is_stalled=True):
+        """The other cluster's connections to this one stay open, but carry nothing."""
+        self.links[1].signal(signal.SIGSTOP if is_stalled else signal.SIGCONT)
+
+    def patch(self, change):
+        """Changes Patroni's dynamic configuration, as an admin would."""
+        tls = self.directory.parent
+        subprocess.run(["curl", "-fsS", "--noproxy", "*", "--cacert", tls / "tls.pem", "--cert", tls / "tls.pem",
+                        "--key", tls / "tls.key", "-u", "noctua:password", "-X", "PATCH", "-d", json.dumps(change),
+                        f"https://127.0.0.1:{self.api}/config"], capture_output=True, check=True)
+
+    def ask(self, statement):
+        return query(self.sql, statement)
+
+    def takes_writes(self):
+        return self.ask("insert into rows values (-1)") is not None
+
+    def rows(self):
+        return set(wait_until(lambda: self.ask("select id from rows union select -1"), START_S, "the rows")) - {-1}
+
+    def is_followed(self):
+        return self.ask("select 1 from pg_stat_replication where state = 'streaming' and application_name like '%-db'")
+
+
+class Pair:
+    """East is the primary cluster. `programs` is a folder for the nodes, with deploy/patroni's program."""
+
+    def __init__(self, directory, round_trip_ms=70, wrapper=lambda region: ()):
+        directory.mkdir(parents=True)
+        self.directory, self.programs = directory, directory / "programs"
+        self.clusters = {region: Cluster(directory, region, round_trip_ms, wrapper(region)) for region in (EAST, WEST)}
+        self.east, self.west = self.clusters.values()
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=patroni", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", "tls.key", "-out",
+                        "tls.pem"], cwd=directory, capture_output=True, check=True)
+        self.programs.mkdir(mode=0o755)
+        Path(shutil.copy(PROGRAM, self.programs)).chmod(0o755)
+        (directory / "login").write_text("noctua:password\n")
+        (directory / "patroni.conf").write_text(
+            "[settings]\nlogin = login\nca = tls.pem\ncertificate = tls.pem\nkey = tls.key\n" + "".join(
+                f"[{c.region}]\n{c.member} = https://127.0.0.1:{c.far_api} 127.0.0.1:{c.far_sql}\n"
+                for c in self.clusters.values()))
+        self.east.configure(slots={"noctua": {"type": "physical"}})
+        self.west.configure(standby_cluster={"host": "127.0.0.1", "port": self.east.far_sql,
+                                             "primary_slot_name": "noctua"})
+
+    def start(self):
+        self.west.store.start()
+        self.east.start()
+        wait_until(lambda: self.east.ask("select 1 from pg_replication_slots"), START_S,
+                   f"a primary with its slot: see {self.east.patroni.log}")
+        self.east.ask("create table rows (id bigint)")
+        for process in (self.west.patroni, *self.west.links):
+            process.start()
+        wait_until(self.east.is_followed, START_S, f"the standby streams: see {self.west.patroni.log}")
+        return self
+
+    def kill(self):
+        for cluster in self.clusters.values():
+            cluster.kill()
+
+    def run(self, *arguments, active="", kind=""):
+        """Runs the program as a node would."""
+        return subprocess.run([self.programs / "patroni", *arguments], text=True, capture_output=True, check=False,
+                              env={"NOCTUA_TO": active, "NOCTUA_MOVE_KIND": kind}, timeout=2 * START_S)
+
+
+@contextlib.contextmanager
+def running(directory):
+    pair = Pair(directory)
+    try:
+        yield pair.start()
+    finally:
+        pair.kill()
+
+
+class Writers:
+    """Clients that insert rows without pauses. A client that is refused tries the next port."""
+
+    def __init__(self, ports, count=3):
+        self.acknowledged = []  # (time, port, id)
+        self._ids, self._is_over = itertools.count(time.time_ns()), False
+        self._threads = [threading.Thread(target=self._write, args=(ports,), daemon=True) for _ in range(count)]
+
+    def _write(self, ports):
+        for port in itertools.takewhile(lambda _: not self._is_over, itertools.cycle(ports)):
+            with contextlib.suppress(psycopg2.Error), contextlib.closing(connect(port)) as connection:
+                cursor = connection.cursor()
+                while not self._is_over:
+                    cursor.execute("insert into rows values (%s)", [row := next(self._ids)])
+                    self.acknowledged.append((time.time(), port, row))
+            time.sleep(0.1)
+
+    def __enter__(self):
+        for thread in self._threads:
+            thread.start()
+        self.wait_for_more()
+        return self
+
+    def __exit__(self, *_):
+        self._is_over = True
+        for thread in self._threads:
+            thread.join()
+
+    def wait_for_more(self):
+        count = len(self.acknowledged)
+        wait_until(lambda: len(self.acknowledged) > count + 100, START_S, "the clients write")
+
+    def lost_in(self, cluster):
+        return {row for _, _, row in self.acknowledged} - cluster.rows()
+
+    def longest_pause(self, since):
+        times = sorted(at for at, _, _ in list(self.acknowledged) if at >= since)
+        return max(after - before for before, after in itertools.pairwise([since, *times]))

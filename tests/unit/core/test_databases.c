@@ -1,0 +1,182 @@
+/* Watched databases: the merged view, the gates, and what the rule for moves makes of them. */
+#include "core/database.h"
+#include "play.h"
+
+#define MAX_LAG_MS 10000
+#define MAX_LAG_AGE_MS 30000
+
+static const struct database_reading primary = {
+    .role = DATABASE_PRIMARY, .followers = 1u << WEST, .has_lag = true};
+static const struct database_reading standby = {.role = DATABASE_STANDBY, .has_lag = true};
+static const struct database_reading unknown = {.role = DATABASE_UNKNOWN, .obstacle = "timeout"};
+
+static struct group *open_with(uint32_t features) {
+    struct group *group = play_open(WITH_RUNBOOK | features);
+    struct spec *spec = play_spec(group);
+    spec->services[0].databases[spec->services[0].database_count++] =
+        (struct spec_database){"ledger", "ledger.sh", 5000, 4000, MAX_LAG_MS, MAX_LAG_AGE_MS};
+    assert_int_equal(group_spec(group, spec), CORE_OK);
+    group->database[EAST] = primary;
+    group->database[WEST] = standby;
+    assert_false(play_lead(group, 2));
+    return group;
+}
+
+static enum core_error order(struct group *group, enum execution_kind kind, uint32_t skip) {
+    group_report(group, EVERYBODY, all_up);
+    return group_move(group, "us-west-2", kind, skip);
+}
+
+static struct database_reading *reported(struct group *group, uint32_t node, uint32_t region) {
+    return &group->reports[node]->opinions[0][region].databases[0];
+}
+
+static struct database_view view_of(struct group *group) {
+    struct database_view view;
+    group->input.now_ms = group->now_ms;
+    database_merge_view(group->state, &group->input, 0, 0, &view);
+    return view;
+}
+
+TEST(test_the_newest_answer_and_the_newest_lag_count, PLAY) {
+    struct group *group = open_with(0);
+    group_report(group, EVERYBODY, all_up);
+    *reported(group, 0, WEST) = (struct database_reading){
+        .role = DATABASE_UNKNOWN, .has_lag = true, .lag_ms = 7, .lag_age_ms = 100};
+    *reported(group, 1, WEST) = (struct database_reading){
+        .role = DATABASE_STANDBY, .age_ms = 3000, .has_lag = true, .lag_age_ms = 3000};
+    *reported(group, 2, WEST) = (struct database_reading){.role = DATABASE_PRIMARY, .age_ms = 2000};
+    struct database_view view = view_of(group);
+    assert_int_equal(view.primaries, 1u << EAST | 1u << WEST);
+    assert_int_equal(view.regions[WEST].lag_ms, 7);
+
+    reported(group, 1, WEST)->age_ms = reported(group, 2, WEST)->age_ms = 60000;
+    assert_string_equal(database_role_text(view_of(group).regions[WEST].role), "unknown");
+    group->now_ms += REPORT_EXPIRE_MS + 1;
+    assert_false(view_of(group).is_read);
+}
+
+TEST(test_a_node_that_has_missed_the_switch_reports_no_lag, PLAY) {
+    struct group *group = open_with(0);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_on(group);
+    group_report(group, EVERYBODY, all_up);
+    assert_true(view_of(group).regions[EAST].has_lag);
+    for (uint32_t n = 0; n < 3; n++) {
+        group->reports[n]->applied_index = play_step(group, STEP_SWITCH)->start_index - 1;
+    }
+    assert_false(view_of(group).regions[EAST].has_lag);
+}
+
+TEST(test_no_automatic_move_promotes_an_unfit_standby, PLAY) {
+    static const struct database_reading unfit[] = {
+        {.role = DATABASE_STANDBY},
+        {.role = DATABASE_PRIMARY},
+        {.role = DATABASE_STANDBY, .has_lag = true, .lag_ms = MAX_LAG_MS + 1},
+        {.role = DATABASE_STANDBY, .has_lag = true, .lag_age_ms = MAX_LAG_AGE_MS + 1},
+        {.role = DATABASE_STANDBY, .has_lag = true, .obstacle = "paused"},
+        {.role = DATABASE_UNKNOWN, .has_lag = true},
+    };
+    struct group *group = open_with(0);
+    group->database[EAST] = unknown;
+    play_kill(group, EAST);
+    for (size_t i = 0; i < ARRAY_LENGTH(unfit); i++) {
+        group->database[WEST] = unfit[i];
+        assert_false(play_lead(group, 2 * CONFIRM_S));
+    }
+    group->database[WEST] = standby;
+    group->database[WEST].lag_ms = MAX_LAG_MS;
+    assert_true(play_lead(group, 2 * CONFIRM_S));
+}
+
+TEST(test_apply_computes_the_gates_again, PLAY) {
+    struct group *group = open_with(0);
+    struct command *decide = group_await_decide(group, WITHOUT_EAST, east_down);
+    struct command *lagging = group_copy_command(decide);
+    lagging->decide.databases[0].lag_ms = MAX_LAG_MS + 1;
+    assert_int_equal(group_do(group, lagging), CORE_GATE);
+    struct command *paused = group_copy_command(decide);
+    paused->decide.databases[0].has_obstacle = true;
+    assert_int_equal(group_do(group, paused), CORE_GATE);
+    assert_int_equal(group_do(group, decide), CORE_OK);
+}
+
+TEST(test_a_person_may_skip_the_lag_and_the_target, PLAY) {
+    const uint32_t lag = GATE_BIT(GATE_REPLICATION_LAG), target = GATE_BIT(GATE_DATABASE_TARGET);
+    struct group *group = open_with(0);
+    group->database[WEST] = unknown;
+    assert_int_equal(order(group, EXECUTION_FAILOVER, lag), CORE_GATE);
+    assert_int_equal(order(group, EXECUTION_FAILOVER, target), CORE_GATE);
+    assert_int_equal(order(group, EXECUTION_FAILOVER, lag | target), CORE_OK);
+}
+
+TEST(test_a_switchover_needs_one_primary_that_lists_the_destination, PLAY) {
+    struct group *group = open_with(0);
+    group->database[EAST].followers = 0;
+    assert_int_equal(order(group, EXECUTION_SWITCHOVER, 0), CORE_GATE);
+    assert_int_not_equal(order(group, EXECUTION_SWITCHOVER, GATE_BIT(GATE_DATABASE_SOURCE)),
+                         CORE_OK);
+    group->database[EAST] = group->database[WEST] = primary;
+    assert_int_equal(order(group, EXECUTION_SWITCHOVER, 0), CORE_GATE);
+    group->database[EAST] = standby; /* somebody has moved the primary already */
+    assert_int_equal(order(group, EXECUTION_SWITCHOVER, 0), CORE_OK);
+}
+
+TEST(test_the_switch_waits_for_writable_even_if_the_runbook_has_failed, PLAY) {
+    struct group *group = open_with(0);
+    play_failover(group);
+    const struct run *run = play_begin_run(group);
+    assert_int_equal(play_start(group, STEP_WRITABLE), CORE_NEEDS);
+    play_program(group, run, RUN_STEP_FAILED);
+    assert_int_equal(play_start(group, STEP_WRITABLE), CORE_OK);
+    group_allow(group, 0);
+    struct command_step change = {.epoch = group_service(group)->epoch,
+                                  .step = play_place_of(group, STEP_SWITCH)};
+    assert_int_equal(group_step(group, COMMAND_SWITCH, &change), CORE_NEEDS);
+    assert_int_equal(play_end(group, STEP_WRITABLE, STEP_DONE), CORE_OK);
+    assert_int_equal(group_step(group, COMMAND_SWITCH, &change), CORE_OK);
+}
+
+TEST(test_a_destination_that_stays_read_only_loses_to_another_region, PLAY) {
+    struct group *group = open_with(WITH_MORE_REGIONS);
+    group->database[NORTH] = standby;
+    play_failover(group);
+    play_program(group, play_begin_run(group), RUN_STEP_FAILED);
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    assert_int_equal(play_start(group, STEP_WRITABLE), CORE_OK);
+    assert_false(play_lead(group, CONFIRM_S)); /* the readings are older than the step */
+    group->database[WEST].began_index = group->index;
+    assert_true(play_lead(group, CONFIRM_S));
+    assert_int_equal(group_execution(group)->to, NORTH);
+}
+
+TEST(test_a_database_that_the_runbook_restarts_does_not_make_its_region_lost, PLAY) {
+    struct group *group = open_with(0);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    const struct run *run = play_begin_run(group);
+    group->database[EAST] = unknown;
+    assert_false(play_lead(group, CONFIRM_S));
+    assert_false(group_service(group)->ruling.is_lost);
+    play_finish_run(group, run);
+    assert_false(play_lead(group, CONFIRM_S + 5));
+    assert_true(group_service(group)->ruling.is_lost);
+}
+
+TEST(test_a_return_needs_a_database_but_no_lag, PLAY) {
+    struct group *group = open_with(0);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    (void)play_begin_run(group);
+    group->database[EAST] = unknown;
+    group->database[WEST] = primary;
+    play_kill(group, WEST);
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    group->database[EAST] = (struct database_reading){.role = DATABASE_STANDBY};
+    assert_true(play_lead(group, 2 * CONFIRM_S));
+    assert_int_equal(group_execution(group)->to, EAST);
+}
+
+TEST(test_databases_need_a_runbook, PLAY) {
+    struct spec *spec = play_spec(open_with(0));
+    ASSERT_BREAKS(spec, spec->services[0].before_switch[0] = '\0');
+    ASSERT_BREAKS(spec, spec->services[0].database_count = DATABASE_MAX + 1);
+}

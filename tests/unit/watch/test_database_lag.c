@@ -1,0 +1,185 @@
+/* A node's readings of one watched database: the program's output, the source, and the lags. */
+#include "database_lag.h"
+
+#include <stdio.h>
+
+#include "core_test.h"
+
+#define UNKNOWN UINT64_MAX
+#define PRIMARY "{\"role\": \"primary\", \"followers\": [\"us-west-2\"], \"position\": %d}"
+#define ALONE "{\"role\": \"primary\", \"position\": %d}"
+#define STANDBY "{\"role\": \"standby\", \"position\": %d}"
+#define BY_ITSELF "{\"role\": \"standby\", \"lag_ms\": %d}"
+
+static const struct spec_database database = {.interval_ms = 5000, .max_lag_ms = 10000};
+static struct spec *spec;
+static struct database_history history;
+static uint32_t active;
+static bool is_settled;
+
+static int setup(void **state) {
+    (void)state;
+    spec = spec_example();
+    active = EAST;
+    is_settled = true;
+    database_history_init(&history, active, 1000000);
+    return 0;
+}
+
+static int teardown(void **state) {
+    (void)state;
+    free(spec);
+    return 0;
+}
+#define HISTORY setup, teardown
+
+static void pass(uint64_t ms, bool is_source_down) {
+    database_history_advance(&history, active, is_source_down, history.now_ms + ms);
+}
+
+/* A reading that takes no time. */
+__attribute__((format(printf, 2, 3))) static void answer(uint32_t region, const char *format, ...) {
+    struct database_answer parsed = {.began_ms = history.now_ms, .role = DATABASE_UNKNOWN};
+    struct error error;
+    char text[300];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    (void)database_parse_answer(spec, text, &parsed, &error);
+    database_history_add(&history, &database, region, &parsed, is_settled);
+}
+
+static void read_round(int east, int west) {
+    pass(5000, false);
+    answer(EAST, PRIMARY, east);
+    answer(WEST, STANDBY, west);
+}
+
+static uint64_t lag_of(uint32_t region) {
+    struct database_reading reading = database_history_read(&history, region);
+    return reading.has_lag ? reading.lag_ms : UNKNOWN;
+}
+
+TEST(test_wrong_output_is_named, HISTORY) {
+    static const char *const wrong[][2] = {
+        {"", "one JSON object"},
+        {"{\"role\": \"primary\"} {}", "one JSON object"},
+        {"{\"role\": \"primary\", \"role\": \"standby\"}", "one JSON object"},
+        {"{}", "needs `role`"},
+        {"{\"role\": \"standby\", \"lag\": 0}", "may have `position`"},
+        {"{\"role\": \"unknown\"}", "primary, standby or changing"},
+        {"{\"role\": \"standby\", \"position\": -1}", "whole numbers"},
+        {"{\"role\": \"standby\", \"position\": \"0/1A\"}", "whole numbers"},
+        {"{\"role\": \"standby\", \"lag_ms\": 0.5}", "whole numbers"},
+        {"{\"role\": \"primary\", \"followers\": \"us-west-2\"}", "a list of regions"},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(wrong); i++) {
+        struct database_answer parsed = {0};
+        struct error error;
+        assert_int_equal(database_parse_answer(spec, wrong[i][0], &parsed, &error), ERROR_PROTOCOL);
+        assert_non_null(strstr(error.message, wrong[i][1]));
+    }
+    answer(WEST, "{\"role\": \"changing\", \"obstacle\": \"two\\nlines %0150d\"}", 0);
+    struct database_reading reading = database_history_read(&history, WEST);
+    assert_null(strchr(reading.obstacle, '\n'));
+    assert_int_equal(strlen(reading.obstacle), DATABASE_OBSTACLE_SIZE - 1);
+}
+
+TEST(test_an_idle_or_busy_primary_leaves_no_lag, HISTORY) {
+    for (int i = 0; i < 100; i++) {
+        read_round(i < 50 ? 7 : 100 * i, i < 50 ? 7 : 100 * i + 1);
+        assert_int_equal(lag_of(WEST), 0);
+    }
+}
+
+TEST(test_the_lag_rises_while_the_link_stalls, HISTORY) {
+    read_round(100, 100);
+    for (int i = 1; i <= 100; i++) { /* longer than the marks reach back */
+        read_round(100 + i, 100);
+        assert_int_equal(lag_of(WEST), 5000 * i);
+    }
+    read_round(201, 199);
+    assert_int_equal(lag_of(WEST), 10000);
+}
+
+TEST(test_a_standby_that_nobody_lists_has_no_lag, HISTORY) {
+    answer(EAST, ALONE, 100);
+    answer(WEST, STANDBY, 16000000);
+    assert_int_equal(lag_of(WEST), UNKNOWN);
+    answer(WEST, BY_ITSELF, 0);
+    assert_int_equal(lag_of(WEST), UNKNOWN);
+}
+
+TEST(test_a_standby_that_is_rebuilt_loses_its_lag, HISTORY) {
+    read_round(100, 100);
+    read_round(200, 5);
+    assert_int_equal(lag_of(WEST), UNKNOWN);
+}
+
+TEST(test_a_standbys_own_lag_counts_only_while_it_is_listed, HISTORY) {
+    answer(EAST, PRIMARY, 1);
+    answer(WEST, BY_ITSELF, 40000);
+    pass(5000, false);
+    answer(EAST, "no answer");
+    answer(WEST, BY_ITSELF, 0);
+    assert_int_equal(lag_of(WEST), 40000);
+    assert_int_equal(database_history_read(&history, WEST).lag_age_ms, 5000);
+}
+
+TEST(test_the_age_stands_still_while_the_source_is_voted_down, HISTORY) {
+    read_round(100, 100);
+    pass(8000, false);
+    answer(EAST, "no answer");
+    pass(600000, true);
+    answer(WEST, STANDBY, 100);
+    assert_int_equal(lag_of(WEST), 0);
+    assert_int_equal(database_history_read(&history, WEST).lag_age_ms, 8000);
+}
+
+TEST(test_a_second_primary_is_not_current, HISTORY) {
+    read_round(100, 100);
+    answer(WEST, ALONE, 101);
+    pass(5000, false);
+    answer(EAST, ALONE, 102);
+    assert_int_equal(lag_of(WEST), UNKNOWN);
+    assert_int_equal(lag_of(EAST), 0);
+    answer(EAST, STANDBY, 102); /* as during a restart */
+    answer(WEST, ALONE, 103);
+    assert_int_equal(lag_of(WEST), UNKNOWN);
+    answer(WEST, "{\"role\": \"primary\", \"followers\": [\"us-east-1\"]}");
+    assert_int_equal(lag_of(WEST), 0);
+}
+
+TEST(test_the_age_grows_while_only_the_application_is_down, HISTORY) {
+    answer(EAST, PRIMARY, 1);
+    answer(WEST, BY_ITSELF, 0);
+    answer(EAST, ALONE, 2);
+    pass(60000, true);
+    assert_int_equal(database_history_read(&history, WEST).lag_age_ms, 60000);
+}
+
+TEST(test_a_new_source_voids_all_lags, HISTORY) {
+    read_round(100, 100);
+    active = WEST;
+    pass(1, false);
+    answer(EAST, PRIMARY, 200);
+    answer(WEST, ALONE, 101);
+    assert_int_equal(lag_of(EAST), UNKNOWN);
+    assert_int_equal(lag_of(WEST), 0);
+}
+
+TEST(test_the_source_follows_a_primary_that_was_handed_over, HISTORY) {
+    read_round(100, 100);
+    is_settled = false;
+    pass(5000, false);
+    answer(EAST, STANDBY, 100);
+    answer(WEST, ALONE, 101);
+    assert_int_equal(history.source, WEST);
+    pass(5000, false);
+    answer(EAST, ALONE, 100);
+    assert_int_equal(lag_of(EAST), UNKNOWN);
+    is_settled = true;
+    answer(EAST, ALONE, 100);
+    assert_int_equal(history.source, EAST);
+}
