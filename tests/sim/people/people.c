@@ -120,7 +120,9 @@ static void move(const struct act *act, const struct facts *facts, enum executio
     }
     uint32_t skip = 0;
     bool is_careful = act->sim->is_calm && !act->tidies && chance_below(&act->sim->chance, 4) != 0;
-    for (unsigned gate = 0; gate < GATE_COUNT && !is_careful; gate++) {
+    /* Without watched databases, their gates draw no numbers, so that seeds keep their worlds. */
+    unsigned gate_count = database_is_watched(act->sim) ? GATE_COUNT : GATE_DATABASE_TARGET;
+    for (unsigned gate = 0; gate < gate_count && !is_careful; gate++) {
         bool skips = gate_is_manual((enum gate)gate) && chance_below(&act->sim->chance, 3) != 0;
         skip |= skips && kind != EXECUTION_PREPARE ? GATE_BIT(gate) : 0;
     }
