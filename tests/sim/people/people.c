@@ -86,7 +86,7 @@ static void ask_for_move(const struct act *act, const struct facts *facts, enum 
     c->spec_index = state->spec_index;
     c->epoch = preview.epoch;
     c->skipped_gates = preview.skipped_gates;
-    memcpy(c->gates, preview.gates, sizeof c->gates);
+    gates_copy_for_log(c->gates, preview.gates);
     c->plan = preview.plan;
     if (!act->is_order) {
         change_plan(act->sim, &c->plan);

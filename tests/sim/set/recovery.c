@@ -205,7 +205,7 @@ static void propose_move(const struct look *look, enum execution_kind kind, uint
     c->spec_index = state->spec_index;
     c->epoch = preview->epoch;
     c->skipped_gates = preview->skipped_gates;
-    memcpy(c->gates, preview->gates, sizeof c->gates);
+    gates_copy_for_log(c->gates, preview->gates);
     c->plan = *plan;
     c->mongo = *view;
     people_ask(look->node, WISH_OF_SET, true, command, NULL);
