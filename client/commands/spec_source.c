@@ -3,6 +3,7 @@
  * In a directory, one main file has `regions` and any other keys. Every other file holds only
  * `services`. These are appended to the main file's services, in the order of the files' names. A
  * mistake in the joined text is reported with the file and line where the user wrote it. */
+#include <assert.h>
 #include <dirent.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -277,6 +278,7 @@ static void add_services(struct spec_source *source, const struct part *part, ui
  * services. */
 static uint32_t add_main(struct spec_source *source, const struct part *part, uint32_t file) {
     const struct yaml_node *root = part->tree.root, *services = part->services;
+    assert(root != NULL); /* the main file has the key `regions` */
     bool is_open = services == NULL ||
                    (services->kind == YAML_SCALAR && services->text[0] == '\0') || has_lines(part);
     if (is_block(root) && is_open && (services == NULL || services->next == NULL)) {
