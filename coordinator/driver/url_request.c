@@ -260,7 +260,10 @@ static bool read_ca(struct url_request *request) {
         return false;
     }
     long size_bytes = BIO_get_mem_data(blocks, &bytes);
-    request->ca = size_bytes > 0 ? strndup(bytes, (size_t)size_bytes) : NULL;
+    request->ca = size_bytes > 0 ? calloc(1, (size_t)size_bytes + 1) : NULL;
+    if (request->ca != NULL) {
+        memcpy(request->ca, bytes, (size_t)size_bytes); /* the bytes end without a NUL */
+    }
     BIO_free(blocks);
     return request->ca != NULL;
 }
