@@ -111,7 +111,11 @@ static void advance_run(struct runs *runs, uint32_t run_index) {
     } else if (step->phase == RUN_STEP_STARTED) {
         work_continue_step(work, run, step);
     } else if (state_holds_run(state, run, step->what.kind)) {
+        /* A person may start this runbook in the hope of repeating the move's own run. */
+        bool prepares = text_equal(run->runbook, state->spec.services[s].before_switch);
         (void)TEXT_COPY(work->trouble, "waits until the move has ended");
+        (void)TEXT_APPEND(work->trouble, "%s",
+                          prepares ? ", and then runs for the active region" : "");
         work->wanted_ms = 0;
     } else if (runs_since_ms(runs, run->ready_wall_ms) >= RUN_START_WITHIN_MS) {
         work_propose_phase(work, RUN_STEP_UNKNOWN,

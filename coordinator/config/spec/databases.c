@@ -42,9 +42,17 @@ void read_databases(const struct service_reader *s, const struct yaml_node *node
         }
         struct spec_database *database = &s->service->databases[s->service->database_count++];
         value_read_name(one, "a database", database->name, s->findings);
-        if (value_table_read(&spec_database_keys, one, one, database, s->findings) &&
-            database->program[0] != '\0') {
+        if (!value_table_read(&spec_database_keys, one, one, database, s->findings)) {
+            continue;
+        }
+        if (database->program[0] != '\0') {
             check_program(s, yaml_find(one, "program"), database->program, false);
+        }
+        if (database->max_lag_age_ms != 0 && database->interval_ms >= database->max_lag_age_ms) {
+            find_error_at_key(s->findings, one,
+                              "%s: interval must be shorter than max_lag_age, or the lag is too "
+                              "old for a failover",
+                              database->name);
         }
     }
     if (node->first != NULL && yaml_is_null(yaml_find(s->places->node, "before_switch"))) {

@@ -44,6 +44,21 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
                 is_moving ? "where the service is moving" : "where the service is active");
 }
 
+/* Only checks start a failover, so a person must decide about a database that has died alone. The
+ * lag is too old for its gate by now, and `plan` shows the possible loss and the command. */
+static void offer_standby(const struct facts *facts, uint32_t service,
+                          const struct database_view *view, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    for (uint32_t r = 0; r < REGION_MAX && !execution_is_moving(&s->execution); r++) {
+        if (r != s->active && view->regions[r].role == DATABASE_STANDBY) {
+            const char *there = region_name(facts->state, r);
+            concern_say(concern->text, ". If it doesn't return, a failover can promote %s", there);
+            concern_advise(concern, ADVICE(plan, s->name, there));
+            return;
+        }
+    }
+}
+
 /* The caller's `concern->alarm` says which of the three problems to look for. */
 bool concern_database_roles(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
@@ -62,6 +77,9 @@ bool concern_database_roles(const struct facts *facts, uint32_t service, struct 
             concern->page_after_ms = NO_PRIMARY_PAGE_AFTER_MS;
             database_say_role(facts, service, d, s->active, &view.regions[s->active],
                               concern->text);
+        }
+        if (concern->alarm == ALARM_NO_PRIMARY) {
+            offer_standby(facts, service, &view, concern);
         }
         if (concern->alarm == ALARM_PRIMARY_ELSEWHERE) {
             uint32_t primary = (uint32_t)__builtin_ctz(view.primaries);

@@ -1,6 +1,7 @@
 explain_documents_sources = files(
   'by_region.c',
   'calm.c',
+  'choices.c',
   'databases.c',
   'explain.c',
   'failed_over.c',

@@ -5,6 +5,7 @@
 #include <assert.h>
 
 #include "base/advice.h"
+#include "explain/databases.h"
 #include "explain/operation.h"
 #include "explain/outage.h"
 #include "explain/set_choices.h"
@@ -90,6 +91,13 @@ void document_append_choices_of_refusal(const struct facts *facts, const struct 
             document_offer(choices, "if that operation is stuck", ADVICE(explain, s->name));
         }
         return;
+    }
+    const uint32_t of_databases = GATE_BIT(GATE_REPLICATION_LAG) | GATE_BIT(GATE_DATABASE_TARGET) |
+                                  GATE_BIT(GATE_DATABASE_SOURCE);
+    char cause[CONCERN_TEXT_SIZE] = "";
+    if ((asked->failing & of_databases) != 0 &&
+        databases_say_obstacle(facts, asked->service, asked->to, cause)) {
+        document_append(choices, document_format("%s: mend that, and repeat the command", cause));
     }
     if (moves && document_append_set_choices(facts, asked, false, choices)) {
         return;

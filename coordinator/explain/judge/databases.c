@@ -23,6 +23,31 @@ void database_say_role(const struct facts *facts, uint32_t service, uint32_t dat
     }
 }
 
+bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_t to,
+                            char text[CONCERN_TEXT_SIZE]) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    for (uint32_t d = 0; d < spec->database_count; d++) {
+        const char *name = spec->databases[d].name;
+        struct database_view view;
+        facts_view_database(facts, service, d, &view);
+        uint32_t primary = view.primaries == 0 ? to : (uint32_t)__builtin_ctz(view.primaries);
+        if (!database_answers(view.regions[to].role) || view.regions[to].obstacle[0] != '\0') {
+            database_say_role(facts, service, d, to, &view.regions[to], text);
+        } else if (view.primaries == 0) {
+            concern_say(text, "no primary of %s answers", name);
+        } else if (view.primaries != UINT32_C(1) << primary) {
+            concern_say(text, "%s has two primaries", name);
+        } else if (primary != to && (view.regions[primary].followers >> to & 1) == 0) {
+            concern_say(text, "the primary of %s in %s doesn't list %s as a follower", name,
+                        region_name(facts->state, primary), region_name(facts->state, to));
+        } else {
+            continue;
+        }
+        return true;
+    }
+    return false;
+}
+
 bool databases_are_writable(const struct facts *facts, uint32_t service,
                             char why[CONCERN_TEXT_SIZE]) {
     const struct execution *execution = &facts->state->services[service].execution;

@@ -18,6 +18,7 @@
 #include "explain/checks.h"
 #include "explain/concern.h"
 #include "explain/ending.h"
+#include "explain/databases.h"
 #include "explain/group.h"
 #include "explain/preview.h"
 #include "explain/set_choices.h"
@@ -365,6 +366,11 @@ static void say_no_destination(struct reasons *reasons) {
             say_override(reasons, OVERRIDE_MAINTENANCE, name);
         } else if (why_not[r] != GATE_COUNT) {
             concern_say(next_reason(reasons), "gate %s fails for %s", gate_word(why_not[r]), name);
+            char cause[CONCERN_TEXT_SIZE] = "";
+            if (gate_is_of_database(why_not[r]) &&
+                databases_say_obstacle(reasons->facts, service, r, cause)) {
+                concern_say(reasons->text, ", and %s", cause);
+            }
         }
     }
     if (reasons->count == count) {

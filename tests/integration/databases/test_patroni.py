@@ -147,8 +147,9 @@ def test_the_way_back_of_a_primary_that_was_cut_off(group, pair):
         link.start()
     group.world.region(EAST, "up")
     wait_for_concern(group, "TWO PRIMARIES")
-    assert "database_source" in group.ctl("switchover", "nocturnal", "--to", EAST, "--skip", "replication_lag",
-                                          "--reason", "test", "--yes", check=False).stderr
+    refused = group.ctl("switchover", "nocturnal", "--to", EAST, "--skip", "replication_lag", "--skip", "target_healthy",
+                        "--reason", "test", "--yes", check=False)
+    assert "database_source" in refused.stderr and "has two primaries" in refused.stdout
 
     assert f"bytes of WAL that {WEST} lacks" in run_runbook(group, "stop-old-primary")
     assert not pair.east.takes_writes() and pair.east.rows() == {7}

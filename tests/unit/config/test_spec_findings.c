@@ -6,6 +6,8 @@
 #define LETTERS_512                                                                                \
     LETTERS_64 LETTERS_64 LETTERS_64 LETTERS_64 LETTERS_64 LETTERS_64 LETTERS_64 LETTERS_64
 #define SET "    mongo: {uri: 'mongodb://a/?replicaSet=r', write_check: n.c}\n"
+#define DATABASE(keys) "    databases: {d: {program: d.sh" keys "}}\n"
+#define PROMOTION "    before_switch: r\n    runbooks: {r: [run: a.sh]}\n"
 #define SECOND_SERVICE(rest)                                                                       \
     "  other:\n    home: us-east-1\n    checks: {x: {url: 'http://$region:1'}}\n" rest
 
@@ -40,6 +42,10 @@ TEST(each_mistake_is_told_once) {
          "initial: $hom isn't a variable; there are $service $region"},
         {"", "runbooks: {a: {}}\n", 39, 1, "'runbooks' is not in this version of Noctua"},
         {"", "regions: {}\n", 39, 1, "key 'regions' is here twice: first in line 2"},
+        /* watched databases */
+        {"", DATABASE(""), 39, 5, "name the runbook that promotes them in `before_switch`"},
+        {"", DATABASE(", interval: 30s") PROMOTION, 39, 17,
+         "interval must be shorter than max_lag_age"},
         /* regions */
         {"  us-west-2: {}\n", "  us-west-2: {}\n  US: {}\n", 5, 3, "'US' is not a region's name"},
         {"{role: witness}", "{role: witnes}", 5, 21, "did you mean 'witness'?"},

@@ -20,6 +20,7 @@ foreach name : [
   'choices',
   'concerns',
   'course',
+  'databases',
   'dns',
   'explain',
   'heir',

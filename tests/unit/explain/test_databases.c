@@ -1,0 +1,129 @@
+/* What people are told about watched databases. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "test.h"
+#include "base/text.h"
+#include "explain/concerns.h"
+#include "explain/ready.h"
+#include "move_scene.h"
+
+static const struct database_reading primary = {
+    .role = DATABASE_PRIMARY, .followers = 1u << WEST, .has_lag = true};
+static const struct database_reading standby = {.role = DATABASE_STANDBY, .has_lag = true};
+static const struct database_reading unknown = {.role = DATABASE_UNKNOWN, .obstacle = "timeout"};
+static const struct spec_database ledger = {"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
+
+static void watch_ledger(void) {
+    open_with(WITH_RUNBOOK);
+    group.state->spec.services[0].databases[0] = ledger;
+    group.state->spec.services[0].database_count = 1;
+    group.database[EAST] = primary;
+    group.database[WEST] = standby;
+    pass(all_up, 2);
+}
+
+static void ask_for(enum execution_kind kind) {
+    static struct move_preview preview;
+    struct facts facts;
+    look(&facts, LEADER_PLACE);
+    assert_int_equal(preview_move(&facts, 0, kind, WEST, 0, &preview), CORE_OK);
+    keep(document_explain(&facts, 0, &preview));
+}
+
+TEST(test_a_refusal_names_the_database_and_the_cause, SHOWN) {
+    const struct {
+        struct database_reading east, west;
+        const char *cause;
+    } rows[] = {
+        {primary, primary, "ledger has two primaries"},
+        {unknown, standby, "no primary of ledger answers"},
+        {primary, unknown, "ledger in us-west-2 is unknown (timeout)"},
+        {{.role = DATABASE_PRIMARY},
+         standby,
+         "the primary of ledger in us-east-1 doesn't list us-west-2 as a follower"},
+    };
+    watch_ledger();
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        group.database[EAST] = rows[i].east;
+        group.database[WEST] = rows[i].west;
+        pass(all_up, 1);
+        ask_for(EXECUTION_SWITCHOVER);
+        char wanted[CONCERN_TEXT_SIZE] = "";
+        concern_say(wanted, "%s: mend that, and repeat the command", rows[i].cause);
+        expect_text("choices.0", wanted);
+    }
+}
+
+TEST(test_a_blocked_failover_says_why_the_lag_stays_unknown, SHOWN) {
+    watch_ledger();
+    group.database[EAST] = unknown;
+    group.database[WEST].has_lag = false;
+    pass(east_down, 120);
+    explain();
+    assert_non_null(strstr(json_string_value(at("outage")),
+                           "gate replication_lag fails for us-west-2, and no primary of ledger "
+                           "answers"));
+}
+
+TEST(test_a_dead_database_leads_to_the_plan_of_a_failover, SHOWN) {
+    watch_ledger();
+    group.database[EAST] = unknown;
+    pass(all_up, 1);
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.0.word", "DATABASE DOWN");
+    expect_text("concerns.0.command", "noctuactl plan nocturnal --to us-west-2");
+    group.database[WEST] = unknown;
+    pass(all_up, 1);
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.0.command", "noctuactl status nocturnal");
+}
+
+/* A failover would go on even if the standby lacked writes. */
+TEST(test_a_cancelled_switchover_goes_on_as_a_switchover, SHOWN) {
+    watch_ledger();
+    begin_switchover(STEP_BEFORE_SWITCH);
+    begin_step(STEP_BEFORE_SWITCH);
+    tell_of_program(RUN_STEP_STARTED);
+    assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
+    pass(all_up, 1);
+    explain();
+    expect_text("choices.0", "continue: noctuactl switchover nocturnal --to us-west-2");
+    expect_text("choices.1", "reverse: noctuactl switchover nocturnal --to us-east-1");
+    group.database[EAST] = unknown;
+    pass(all_up, 1);
+    explain();
+    expect_text("choices.0",
+                "continue: noctuactl failover nocturnal --to us-west-2 --reason \"...\"");
+}
+
+TEST(test_ready_warns_of_an_obstacle_that_one_node_has, SHOWN) {
+    static struct move_preview preview;
+    struct facts facts;
+    bool is_ready;
+    watch_ledger();
+    group.reports[2]->opinions[0][WEST].databases[0] = unknown;
+    look(&facts, LEADER_PLACE);
+    assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
+    keep(document_ready(&facts, &preview, &is_ready));
+    char *rows = json_dumps(at("rows"), 0);
+    assert_non_null(strstr(rows, "for n3, ledger in us-west-2 is unknown (timeout)"));
+    assert_null(strstr(rows, "for n1, ledger"));
+    free(rows);
+}
+
+TEST(test_the_loss_covers_a_replica_set_and_a_watched_database, SHOWN_WITH_SET) {
+    ask_for(EXECUTION_FAILOVER);
+    char wanted[CONCERN_TEXT_SIZE] = "";
+    concern_say(wanted, "up to 3.0s of acknowledged writes; MongoDB: %s",
+                json_string_value(at("loss.text")));
+    group.state->spec.services[0].databases[0] = ledger;
+    group.state->spec.services[0].database_count = 1;
+    group.database[WEST] = standby;
+    group.database[WEST].lag_ms = 3000;
+    tell();
+    ask_for(EXECUTION_FAILOVER);
+    expect_text("loss.text", wanted);
+    expect_number("loss.lag_ms", 3000);
+    assert_true(json_is_true(at("loss.acked")));
+}
