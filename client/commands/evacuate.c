@@ -22,7 +22,7 @@ struct run {
     struct session session;
     struct evacuation evacuation;
     json_t *status; /* the group's latest status document */
-    char reason[REASON_SIZE];
+    char *reason;
     char command[ADVICE_SIZE]; /* the command line that continues the evacuation */
     bool is_screen;            /* progress is drawn as a table on a terminal */
     int maintenance;           /* exit code of the maintenance command; -1 if not sent */
@@ -329,11 +329,9 @@ int run_evacuate(const struct options *options) {
     (void)snprintf(run.command, sizeof run.command, "%s",
                    ADVICE(evacuate, run.evacuation.region, options->to == NULL ? "" : options->to,
                           skips, options->reason == NULL ? "" : options->reason));
-    if (options->reason != NULL) {
-        (void)TEXT_COPY(run.reason, options->reason);
-    } else {
-        (void)snprintf(run.reason, sizeof run.reason, "evacuation of %s", run.evacuation.region);
-    }
+    char usual_reason[REASON_SIZE] = "";
+    (void)TEXT_APPEND(usual_reason, "evacuation of %s", run.evacuation.region);
+    run.reason = options->reason != NULL ? request_text(options->reason) : usual_reason;
     run.is_screen = options->output == OUTPUT_TABLE && isatty(STDOUT_FILENO) != 0;
     int status = evacuate(&run);
     json_decref(run.status);

@@ -182,6 +182,9 @@ static void view_safe(const json_t *document, FILE *out) {
 int run_nodes_prepare_stop(const struct options *options) {
     struct stop_wait wait = {.options = options, .node = options->arguments[0]};
     struct error error = {ERROR_OK, ""};
+    if (options->settings_error != NULL) {
+        return complain(options->settings_error);
+    }
     if (connection_create(options->endpoints, options->tls, NULL, options->timeout_ms,
                           &wait.connection, &error) != ERROR_OK) {
         return complain(&error);

@@ -222,14 +222,14 @@ static bool may_release(struct operator_request *request, const struct service *
         const struct step *step = &execution->steps[i];
         names[i] = step->name;
         if (text_equal(step->name, name)) {
-            bool may_be_forced = step_is(step->kind, CLASS_ONCE) && step->phase == STEP_ATTEMPTED;
-            return !may_be_forced ||
-                   request_fail(
-                       request, EXIT_CODE_REFUSED, "FORCED",
-                       "the forced config may have been sent and may still take effect, so its "
-                       "step can't be released. The step ends within a minute; to end it "
-                       "sooner: %s. Then %s says what to look at",
-                       ADVICE(cancel, s->name), ADVICE(explain, s->name));
+            bool may_be_sent = step_is(step->kind, CLASS_ONCE) && step->phase == STEP_ATTEMPTED;
+            return !may_be_sent ||
+                   request_fail(request, EXIT_CODE_REFUSED, "FORCED",
+                                "the %s may have been sent and may still take effect, so its "
+                                "step can't be released. The step ends within a minute; to end it "
+                                "sooner: %s. Then %s says what to look at",
+                                step->kind == STEP_FORCE ? "forced config" : "request",
+                                ADVICE(cancel, s->name), ADVICE(explain, s->name));
         }
     }
     return request_fail_unknown(request, core_error_name(CORE_NO_STEP), "step", name, names,

@@ -59,7 +59,8 @@ static void add_member_layout(struct ready *ready, const struct mongo_facts *set
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         if (set_depends_on(set, r)) {
             ready_warn(ready, "mongo majority", "any region may go",
-                       "without %s the replica set has no majority, and %s. Use 2+2+1",
+                       "without %s the replica set has no majority, and %s. Use three regions with "
+                       "2, 2 and 1 voters",
                        region_name(state, r), describe_majority_loss(&spec->mongo));
         } else if (set_stalls_without(set, r)) {
             ready_warn(ready, "mongo majority", "any region may go",

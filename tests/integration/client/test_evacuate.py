@@ -78,6 +78,8 @@ def test_in_peace(bare_group, world):
     asked = evacuate(group)
     assert asked.returncode == 7 and "nothing was done" in asked.stderr
     assert f"Type '{HOME}' to move 3 of 4 services" in asked.stdout
+    wordy = evacuate(group, "--reason", "x" * 5000, "--yes")
+    assert "the reason is longer than" in wordy.stdout + wordy.stderr and not moves(group)
     first = evacuate(group, "--reason", "INC-1", input=f"{HOME}\n")
     assert first.returncode == 6, first
     assert "s02: vetoed: noctuactl unveto s02" in first.stdout

@@ -425,6 +425,7 @@ def test_settings_never_choose_among_groups(desk):
 
     assert "spec apply test/spec.yaml --group test" in desk.init(name="test", nodes=free_nodes())
     assert "has prod, test" in refusal() and "has prod, test" in refusal("--endpoints=127.0.0.1:1")
+    assert "has prod, test" in desk.ctl("nodes", "prepare-stop", "n1", "--timeout=50ms", status=USAGE)
     assert "no group 'tset'" in refusal("--group=tset") and "no group '..'" in refusal("--group=..")
     assert "may mean different groups" in refusal(NOCTUA_GROUP="test", **prod)
     assert origin(**prod) == ["NOCTUA_ENDPOINTS", "prod"]

@@ -183,7 +183,7 @@ TEST(test_ready_with_a_set, SHOWN) {
     tell();
     assert_string_equal(ready_row("mongo majority", "warning"),
                         "without us-east-1 the replica set has no majority, and a person must "
-                        "approve the move. Use 2+2+1");
+                        "approve the move. Use three regions with 2, 2 and 1 voters");
     set.members[W1].priority_milli = set.members[W2].priority_milli = 0;
     tell();
     assert_string_equal(ready_row("mongo members", "FAIL"), "none to elect in us-west-2");

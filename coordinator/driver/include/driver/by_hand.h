@@ -19,8 +19,7 @@ struct by_hand {
     const char *cluster;
     struct buffer *script;
     uint32_t service, to; /* indexes in the spec of the service and the destination */
-    /* `service` is the index in the spec of the service to move, and `to` is the index of the
-     * destination region. */
+    /* For each of the service's capacities, how many copies the destination is to get. */
     uint32_t copies[CAPACITY_MAX];
     /* The hosts of the replica set's members in the destination, as far as a node knows them. The
      * spec's URI may name only members in the dead region. */
