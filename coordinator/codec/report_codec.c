@@ -106,6 +106,7 @@ static DEFINE_TABLE(database_reading_table, struct database_reading, database_re
     ROW_TIME(struct database_reading, lag_ms),
     ROW_TIME(struct database_reading, lag_age_ms),
     ROW_TEXT(struct database_reading, obstacle),
+    ROW_TIME(struct database_reading, lag_since_ms),
 );
 
 DEFINE_TABLE(report_opinion_table, struct report_opinion, observed_opinion,

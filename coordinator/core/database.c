@@ -23,7 +23,7 @@ static bool is_better(const struct database_reading *a, const struct database_re
 /* The newest role and the newest lag may come from different nodes. */
 static void merge_reading(struct database_reading *into, const struct database_reading *from) {
     struct database_reading lag = *into;
-    if (from->has_lag && (!into->has_lag || from->lag_age_ms < into->lag_age_ms)) {
+    if (from->has_lag && (!into->has_lag || from->lag_since_ms < into->lag_since_ms)) {
         lag = *from;
     }
     if (is_better(from, into)) {
@@ -32,6 +32,7 @@ static void merge_reading(struct database_reading *into, const struct database_r
     into->has_lag = lag.has_lag;
     into->lag_ms = lag.lag_ms;
     into->lag_age_ms = lag.lag_age_ms;
+    into->lag_since_ms = lag.lag_since_ms;
 }
 
 void database_merge_view(const struct state *state, const struct policy_input *input,
@@ -50,6 +51,7 @@ void database_merge_view(const struct state *state, const struct policy_input *i
             struct database_reading reading = report->opinions[service][r].databases[database];
             reading.age_ms += late_ms;
             reading.lag_age_ms += late_ms;
+            reading.lag_since_ms += late_ms;
             reading.role = reading.age_ms <= fresh_ms ? reading.role : DATABASE_UNREAD;
             /* A node that doesn't know of the last switch measures against the old primary. */
             reading.has_lag &= change == NULL || report->applied_index >= change->start_index;

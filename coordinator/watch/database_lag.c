@@ -141,9 +141,11 @@ static void add_mark(struct database_history *history, const struct spec_databas
 
 /* --- lags --- */
 
-static void set_lag(struct database_region *region, uint64_t lag_ms, uint64_t live_ms) {
+static void set_lag(struct database_region *region, uint64_t lag_ms, uint64_t began_ms,
+                    uint64_t live_ms) {
     region->has_lag = true;
     region->lag_ms = lag_ms;
+    region->lag_began_ms = began_ms;
     region->lag_live_ms = live_ms;
 }
 
@@ -168,7 +170,7 @@ static void measure_lag(struct database_history *history, uint32_t r) {
     }
     region->has_lag = false;
     if (newest != NULL && region->reached_ms != 0) {
-        set_lag(region, newest->began_ms - region->reached_ms, newest->live_ms);
+        set_lag(region, newest->began_ms - region->reached_ms, newest->began_ms, newest->live_ms);
     }
 }
 
@@ -183,13 +185,13 @@ void database_history_add(struct database_history *history, const struct spec_da
         if (answer->role == DATABASE_PRIMARY) {
             add_mark(history, spec, answer, live_ms);
         }
-        set_lag(&history->regions[region], 0, live_ms);
+        set_lag(&history->regions[region], 0, answer->began_ms, live_ms);
     } else if (answer->role == DATABASE_STANDBY && answer->position != UINT64_MAX) {
         measure_lag(history, region);
     } else if (answer->role == DATABASE_STANDBY && answer->lag_ms != UINT64_MAX &&
                source->role == DATABASE_PRIMARY && (source->followers >> region & 1) != 0) {
         /* A standby that has lost its primary may well believe that it lacks nothing. */
-        set_lag(&history->regions[region], answer->lag_ms, live_ms);
+        set_lag(&history->regions[region], answer->lag_ms, answer->began_ms, live_ms);
     }
 }
 
@@ -207,6 +209,7 @@ struct database_reading database_history_read(const struct database_history *his
     if (reading.has_lag) {
         reading.lag_ms = known->lag_ms;
         reading.lag_age_ms = history->live_ms - known->lag_live_ms;
+        reading.lag_since_ms = history->now_ms - known->lag_began_ms;
     }
     return reading;
 }

@@ -33,8 +33,8 @@ struct database_region {
     struct database_answer answer; /* the last one */
     bool has_lag;
     uint64_t lag_ms;
-    uint64_t lag_live_ms; /* when the lag was true, by the history's `live_ms` */
-    uint64_t reached_ms;  /* when the newest mark began that this region has reached, or 0 */
+    uint64_t lag_began_ms, lag_live_ms; /* when the lag was true, and that by `live_ms` */
+    uint64_t reached_ms; /* when the newest mark began that this region has reached, or 0 */
 };
 
 struct database_history {

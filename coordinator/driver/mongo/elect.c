@@ -231,6 +231,10 @@ static void continue_election(void *context) {
     }
     const struct mongo_member *other = find_possible_primary(op, &view);
     bool has_time = now_ms(op) < election->until_ms;
+    /* If the candidate can't finish its catch-up, MongoDB lets a member with newer writes take
+     * over. Deposing that member before it takes writes would begin the same wait again. */
+    bool takes_over =
+        other != NULL && view.primary == NONE_INDEX && other->answers && is_ahead(other, candidate);
     if (candidate->state == MONGO_PRIMARY) {
         note_obstacle(op, "%.120s is elected, and takes no writes yet", candidate->host);
         if (!election->has_ended_catch_up && !can_catch_up(&view, candidate)) {
@@ -242,7 +246,7 @@ static void continue_election(void *context) {
             ask_candidate(op, "replSetAbortPrimaryCatchUp");
             return;
         }
-    } else if (other != NULL && !op->target.may_depose) {
+    } else if (other != NULL && (!op->target.may_depose || takes_over)) {
         note_obstacle(op, "%.120s is primary, and %s", other->host,
                       other->answers ? "takes no writes" : "doesn't answer the leader");
     } else if (!would_be_elected(&view, candidate)) {

@@ -177,32 +177,35 @@ static void offer_switchovers(const struct story *story, json_t *choices) {
     }
 }
 
-/* After a switchover, prefer another one, because a failover goes on even if it loses writes. */
-static void offer_move(const struct story *story, uint32_t to, const char *words, json_t *choices) {
-    char command[CONCERN_TEXT_SIZE];
-    if (story->facts->state->services[story->service].execution.kind == EXECUTION_SWITCHOVER &&
-        !story->is_down && outage_find_switchover(story->facts, story->service, to, command)) {
-        document_offer(choices, words, command);
-    } else {
-        (void)offer_failover(story, to, words, choices);
-    }
-}
-
 static void choices_of_half_moved(const struct story *story, json_t *choices) {
     const struct service *s = &story->facts->state->services[story->service];
     /* The last execution is usually the move that left the service half-moved. But if its `from`
      * and `to` are equal, it is a later operation, such as a repair. The direction of the move is
      * then no longer known, so the choices can't be labelled "continue" and "reverse". */
     bool knows_direction = s->execution.to != s->execution.from;
-    bool is_back_better =
-        knows_direction && (outage_looks_down(story->facts, story->service, s->execution.to) ||
-                            ending_suggests_return(story->facts->state, story->service));
-    if (is_back_better) {
-        offer_move(story, s->execution.from, "reverse", choices);
+    /* A switchover loses no write, but needs both regions and their databases. */
+    char onward[CONCERN_TEXT_SIZE], back[CONCERN_TEXT_SIZE];
+    bool was_planned = knows_direction && s->execution.kind == EXECUTION_SWITCHOVER &&
+                       !outage_looks_down(story->facts, story->service, s->execution.from);
+    bool is_unfit = was_planned &&
+                    !outage_find_switchover(story->facts, story->service, s->execution.to, onward);
+    if (was_planned && !is_unfit &&
+        outage_find_switchover(story->facts, story->service, s->execution.from, back)) {
+        document_offer(choices, "continue", onward);
+        document_offer(choices, "reverse", back);
+        return;
     }
-    offer_move(story, s->execution.to, knows_direction ? "continue" : "", choices);
+    const char *words = is_unfit ? "continue, even if that loses writes" : "continue";
+    bool is_back_better =
+        knows_direction &&
+        (is_unfit || outage_looks_down(story->facts, story->service, s->execution.to) ||
+         ending_suggests_return(story->facts->state, story->service));
+    if (is_back_better) {
+        (void)offer_failover(story, s->execution.from, "reverse", choices);
+    }
+    (void)offer_failover(story, s->execution.to, knows_direction ? words : "", choices);
     if (knows_direction && !is_back_better) {
-        offer_move(story, s->execution.from, "reverse", choices);
+        (void)offer_failover(story, s->execution.from, "reverse", choices);
     }
 }
 

@@ -92,12 +92,11 @@ void document_append_choices_of_refusal(const struct facts *facts, const struct 
         }
         return;
     }
-    const uint32_t of_databases = GATE_BIT(GATE_REPLICATION_LAG) | GATE_BIT(GATE_DATABASE_TARGET) |
-                                  GATE_BIT(GATE_DATABASE_SOURCE);
     char cause[CONCERN_TEXT_SIZE] = "";
-    if ((asked->failing & of_databases) != 0 &&
-        databases_say_obstacle(facts, asked->service, asked->to, cause)) {
-        document_append(choices, document_format("%s: mend that, and repeat the command", cause));
+    bool has_cause =
+        databases_say_obstacle(facts, asked->service, asked->to, asked->failing, cause);
+    if (has_cause) {
+        document_append(choices, document_format("%s, so the gate fails", cause));
     }
     if (moves && document_append_set_choices(facts, asked, false, choices)) {
         return;
@@ -117,7 +116,7 @@ void document_append_choices_of_refusal(const struct facts *facts, const struct 
     } else {
         (void)document_offer_skipping(facts, asked, asked->kind, "", choices);
     }
-    if (json_array_size(choices) == 0) {
+    if (json_array_size(choices) == has_cause) {
         document_append(choices, document_text("fix what fails above; --skip can't override it"));
     }
 }

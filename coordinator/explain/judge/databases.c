@@ -24,15 +24,23 @@ void database_say_role(const struct facts *facts, uint32_t service, uint32_t dat
 }
 
 bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_t to,
-                            char text[CONCERN_TEXT_SIZE]) {
+                            uint32_t failing, char text[CONCERN_TEXT_SIZE]) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     for (uint32_t d = 0; d < spec->database_count; d++) {
         const char *name = spec->databases[d].name;
         struct database_view view;
         facts_view_database(facts, service, d, &view);
         uint32_t primary = view.primaries == 0 ? to : (uint32_t)__builtin_ctz(view.primaries);
-        if (!database_answers(view.regions[to].role) || view.regions[to].obstacle[0] != '\0') {
-            database_say_role(facts, service, d, to, &view.regions[to], text);
+        const struct database_reading *there = &view.regions[to];
+        bool lags = !there->has_lag || there->lag_ms > spec->databases[d].max_lag_ms ||
+                    there->lag_age_ms > spec->databases[d].max_lag_age_ms;
+        uint32_t suspected =
+            GATE_BIT(GATE_DATABASE_SOURCE) | (lags ? GATE_BIT(GATE_REPLICATION_LAG) : 0);
+        bool fails_target = (failing & GATE_BIT(GATE_DATABASE_TARGET)) != 0;
+        if (fails_target && (!database_answers(there->role) || there->obstacle[0] != '\0')) {
+            database_say_role(facts, service, d, to, there, text);
+        } else if (fails_target || (failing & suspected) == 0) {
+            continue;
         } else if (view.primaries == 0) {
             concern_say(text, "no primary of %s answers", name);
         } else if (view.primaries != UINT32_C(1) << primary) {

@@ -367,8 +367,7 @@ static void say_no_destination(struct reasons *reasons) {
         } else if (why_not[r] != GATE_COUNT) {
             concern_say(next_reason(reasons), "gate %s fails for %s", gate_word(why_not[r]), name);
             char cause[CONCERN_TEXT_SIZE] = "";
-            if (gate_is_of_database(why_not[r]) &&
-                databases_say_obstacle(reasons->facts, service, r, cause)) {
+            if (databases_say_obstacle(reasons->facts, service, r, GATE_BIT(why_not[r]), cause)) {
                 concern_say(reasons->text, ", and %s", cause);
             }
         }

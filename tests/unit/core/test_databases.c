@@ -41,10 +41,17 @@ static struct database_view view_of(struct group *group) {
 TEST(test_the_newest_answer_and_the_newest_lag_count, PLAY) {
     struct group *group = open_with(0);
     group_report(group, EVERYBODY, all_up);
-    *reported(group, 0, WEST) = (struct database_reading){
-        .role = DATABASE_UNKNOWN, .has_lag = true, .lag_ms = 7, .lag_age_ms = 100};
-    *reported(group, 1, WEST) = (struct database_reading){
-        .role = DATABASE_STANDBY, .age_ms = 3000, .has_lag = true, .lag_age_ms = 3000};
+    *reported(group, 0, WEST) = (struct database_reading){.role = DATABASE_UNKNOWN,
+                                                          .has_lag = true,
+                                                          .lag_ms = 7,
+                                                          .lag_age_ms = 5000,
+                                                          .lag_since_ms = 5000};
+    /* This node lost the source long ago, and the age of its lag has stood still since. */
+    *reported(group, 1, WEST) = (struct database_reading){.role = DATABASE_STANDBY,
+                                                          .age_ms = 3000,
+                                                          .has_lag = true,
+                                                          .lag_age_ms = 3000,
+                                                          .lag_since_ms = 90000};
     *reported(group, 2, WEST) = (struct database_reading){.role = DATABASE_PRIMARY, .age_ms = 2000};
     struct database_view view = view_of(group);
     assert_int_equal(view.primaries, 1u << EAST | 1u << WEST);

@@ -313,6 +313,19 @@ TEST(test_a_stale_candidate_does_not_stand, set_up) {
     assert_string_equal(sent.message, "m2:1 lacks writes that the voters have");
 }
 
+/* The candidate would never finish its catch-up, and the set would stay without writes. */
+TEST(test_a_failover_does_not_depose_the_member_that_has_relieved_its_candidate, set_up) {
+    for (uint32_t i = 0; i < 4; i++) {
+        set.members[i].behind_s = 1;
+    }
+    set.primary = 4;
+    set.is_writable = false;
+    assert_string_equal(promote(true), "Freeze 0 m2");
+    assert_string_equal(sent.message, "m4:1 is primary, and takes no writes");
+    set.members[4].behind_s = 1;
+    assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
+}
+
 TEST(test_a_new_primary_may_fetch_what_a_living_member_has, set_up) {
     set.primary = NOBODY;
     set.members[0].is_silent = true;

@@ -50,9 +50,20 @@ TEST(test_a_refusal_names_the_database_and_the_cause, SHOWN) {
         pass(all_up, 1);
         ask_for(EXECUTION_SWITCHOVER);
         char wanted[CONCERN_TEXT_SIZE] = "";
-        concern_say(wanted, "%s: mend that, and repeat the command", rows[i].cause);
+        concern_say(wanted, "%s, so the gate fails", rows[i].cause);
         expect_text("choices.0", wanted);
     }
+}
+
+TEST(test_a_refusal_blames_only_a_database_whose_gate_fails, SHOWN) {
+    watch_ledger();
+    group.database[EAST] = unknown;
+    pass(all_up, 1);
+    group.state->spec.services[0].databases[1] = ledger;
+    (void)TEXT_COPY(group.state->spec.services[0].databases[1].name, "cache");
+    group.state->spec.services[0].database_count = 2;
+    ask_for(EXECUTION_FAILOVER);
+    expect_text("choices.0", "cache in us-west-2 is unread, so the gate fails");
 }
 
 TEST(test_a_blocked_failover_says_why_the_lag_stays_unknown, SHOWN) {
@@ -90,11 +101,21 @@ TEST(test_a_cancelled_switchover_goes_on_as_a_switchover, SHOWN) {
     explain();
     expect_text("choices.0", "continue: noctuactl switchover nocturnal --to us-west-2");
     expect_text("choices.1", "reverse: noctuactl switchover nocturnal --to us-east-1");
-    group.database[EAST] = unknown;
+
+    group.database[WEST].lag_ms = 60000;
     pass(all_up, 1);
     explain();
     expect_text("choices.0",
-                "continue: noctuactl failover nocturnal --to us-west-2 --reason \"...\"");
+                "reverse: noctuactl failover nocturnal --to us-east-1 --reason \"...\"");
+    expect_text("choices.1", "continue, even if that loses writes: noctuactl failover nocturnal "
+                             "--to us-west-2 --skip replication_lag --reason \"...\"");
+
+    /* The runbook of a switchover would fail without the other region. */
+    group.database[WEST] = standby;
+    pass((const enum opinion_value[REGION_MAX]){OPINION_UP, OPINION_DOWN, OPINION_UP}, 2);
+    explain();
+    expect_text("choices.0",
+                "reverse: noctuactl failover nocturnal --to us-east-1 --reason \"...\"");
 }
 
 TEST(test_ready_warns_of_an_obstacle_that_one_node_has, SHOWN) {

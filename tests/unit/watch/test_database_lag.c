@@ -135,6 +135,7 @@ TEST(test_the_age_stands_still_while_the_source_is_voted_down, HISTORY) {
     answer(WEST, STANDBY, 100);
     assert_int_equal(lag_of(WEST), 0);
     assert_int_equal(database_history_read(&history, WEST).lag_age_ms, 8000);
+    assert_int_equal(database_history_read(&history, WEST).lag_since_ms, 608000);
 }
 
 TEST(test_a_second_primary_is_not_current, HISTORY) {

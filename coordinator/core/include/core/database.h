@@ -32,6 +32,8 @@ struct database_reading {
      * that measurement is. A failed reading leaves the last measurement in place. */
     bool has_lag;
     uint64_t lag_ms, lag_age_ms;
+    /* The same age by a clock that never stands still, so that it compares between nodes. */
+    uint64_t lag_since_ms;
     /* Why a promotion would fail, or why the role is unknown. This is text from another system. */
     char obstacle[DATABASE_OBSTACLE_SIZE];
 };

@@ -15,10 +15,10 @@ void database_say_role(const struct facts *facts, uint32_t service, uint32_t dat
                        uint32_t region, const struct database_reading *reading,
                        char text[CONCERN_TEXT_SIZE]);
 
-/* Looks for a database that keeps a move to `to` from passing its gates for another reason than a
- * high lag. If there is one, appends the cause and returns true. */
+/* Looks for a database that fails one of the `failing` gates of a move to `to`, for another reason
+ * than a slow standby. If there is one, appends the cause and returns true. */
 bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_t to,
-                            char text[CONCERN_TEXT_SIZE]);
+                            uint32_t failing, char text[CONCERN_TEXT_SIZE]);
 
 /* Whether the step `writable` of the open move may end. If not, appends what the step waits for. */
 bool databases_are_writable(const struct facts *facts, uint32_t service,
