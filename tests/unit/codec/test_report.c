@@ -180,7 +180,7 @@ TEST(the_largest_report_fits) {
             &report->opinions[i % SERVICE_MAX][i / SERVICE_MAX].databases[0];
         *reading =
             (struct database_reading){DATABASE_STANDBY, UINT32_MAX,  TIME_MAX_MS, UINT16_MAX, true,
-                                      TIME_MAX_MS,      TIME_MAX_MS, ""};
+                                      TIME_MAX_MS,      TIME_MAX_MS, TIME_MAX_MS, ""};
         memset(reading->obstacle, 'x', DATABASE_OBSTACLE_SIZE - 1);
     }
     struct buffer bytes;
