@@ -179,8 +179,12 @@ bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t regi
     }
     bool has_evidence = (execution->has_evidence && execution_is_open(execution)) ||
                         move_has_left_dead_region(state, service);
+    /* A move whose databases stay read-only may be begun again, which repeats its runbook. */
+    const struct step *proof = execution_find_step(execution, STEP_WRITABLE);
+    bool may_repeat = has_evidence && proof != NULL && proof->phase == STEP_INTENDED;
     return move_may_be_replaced(s) && (move_is_leaving(s) || !move_has_switched(execution)) &&
-           region != execution->to && spec_may_serve(&state->spec, service, region) &&
+           (region != execution->to || may_repeat) &&
+           spec_may_serve(&state->spec, service, region) &&
            (has_evidence || region == move_users_region(s) || region == s->active);
 }
 

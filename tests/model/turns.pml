@@ -122,7 +122,8 @@ byte tries;          /* cut-overs of such moves, since users moved, a person can
                          (kind == PERSONS_FAILOVER && !RULE(PERSON_STANDS)))
 #define HAS_LEFT_DEAD_REGION (IS_OPEN && users != active_region && standing[users] == DEAD)
 #define MAY_TURN_TO(r) ((takeover_lapsed && ((r) == users || !RULE(LAPSE_SPENDS_EVIDENCE))) || \
-                        (MAY_BE_REPLACED && (IS_LEAVING || !has_switched || !RULE(EVIDENCE_IS_SPENT)) && (r) != to && \
+                        (MAY_BE_REPLACED && (IS_LEAVING || !has_switched || !RULE(EVIDENCE_IS_SPENT)) && \
+                         ((r) != to || (has_evidence && !has_switched)) && /* to repeat a promotion */ \
                          ((r) == users || (r) == active_region || has_evidence || HAS_LEFT_DEAD_REGION || \
                           !RULE(EVIDENCE))))
 #define ONLY_ENDS(r) (IS_OPEN && (r) == active_region && (r) == users && !LEAVES_PARTS)

@@ -662,6 +662,16 @@ static void plan_turn(const struct judging *j) {
     }
 }
 
+/* Whether to begin the open move again, because its runbook has left a watched database read-only.
+ * The cause may have passed, and users whose region is lost have no other hope. */
+static bool is_worth_repeating(const struct judging *j) {
+    uint32_t to = j->move->to;
+    return is_leaving(j) && j->is_lost && j->is->now_ms >= j->ruling->certain_ms &&
+           j->is->regions[to].gate == REASON_FAILED &&
+           find_lacks(j, to) == REASON_BIT(REASON_FAILED) && !j->is->was_fruitless &&
+           j->move->mover == MOVER_NOCTUA && !j->move->needs_permission;
+}
+
 /* --- the rule; 4. With no reason to move, or no destination, the users' region is chosen --- */
 
 /* Fills in the ruling about the open move: where the service should be, how far the move may go
@@ -682,7 +692,11 @@ static void judge_move(const struct judging *j) {
         ruling->to = best == NONE_INDEX ? j->is->users : best;
     }
 
-    if (ruling->to != move->to) {
+    if (ruling->to == j->is->users && is_worth_repeating(j)) {
+        ruling->to = move->to;
+        ruling->is_turn_due = true;
+        allow(j, ALLOW_PREPARING, REASON_FAILED);
+    } else if (ruling->to != move->to) {
         /* The move leads to a region that the rule no longer chooses, so it may take only steps
          * that users don't notice. But if it has already switched, and its only trouble is that DNS
          * can't be changed, it keeps trying to change the records until it is undone or

@@ -28,6 +28,7 @@
 #define SET_STUCK_MS 90000
 /* A watched database gets this long to finish a promotion that a failed runbook has begun. */
 #define PROMOTION_MS 10000
+#define FAILURES_MS 3600000 /* see keeps_failing */
 /* A move doesn't count on a member that lags by more than this, and by more than `max_lag`, to
  * acknowledge its majority write. */
 #define SET_BEHIND_MS 30000
@@ -127,6 +128,19 @@ static bool stays_read_only(const struct reading *r) {
            read_time_ms(r) >= proof->started_wall_ms + (has_failed ? PROMOTION_MS : SET_STUCK_MS);
 }
 
+/* Whether three moves to the region were given up within an hour because a step had failed. A dead
+ * region is otherwise left again and again, and each try and each undo runs the runbook. */
+static bool keeps_failing(const struct reading *r, uint32_t region) {
+    uint32_t count = 0;
+    for (uint64_t i = 0; i < r->state->move_count && i < MOVE_MAX; i++) {
+        const struct move *move = &r->state->moves[i];
+        count += move->cause == REASON_FAILED && r->state->time_ms < move->wall_ms + FAILURES_MS &&
+                 text_equal(move->service, r->s->name) &&
+                 text_equal(move->to, r->state->spec.regions[region].name);
+    }
+    return count >= 3;
+}
+
 /* Returns the reason why the watched databases can't be promoted in the region, or REASON_NONE.
  * Once a move has begun to promote them, only the result counts for its destination. */
 static enum reason find_watched_lack(const struct reading *r, uint32_t region,
@@ -135,6 +149,10 @@ static enum reason find_watched_lack(const struct reading *r, uint32_t region,
     struct database_finding findings[DATABASE_MAX];
     if (is_destination && move_has_promoted(&r->s->execution)) {
         return stays_read_only(r) ? REASON_FAILED : REASON_NONE;
+    }
+    if (r->spec->database_count > 0 && region != move_users_region(r->s) &&
+        keeps_failing(r, region)) {
+        return REASON_FAILED;
     }
     (void)database_find(r->state, r->input, r->service, region, findings);
     database_read_gates(r->state, r->service, region, findings, gates);

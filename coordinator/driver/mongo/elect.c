@@ -313,7 +313,10 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
      * candidate that lags more wouldn't catch up in time. */
     bool is_near = mongo_lag_ms(&view->head, &candidate->optime) <= hold_ms;
     bool hands_over = has_primary && is_near && !op->target.pauses_step_down;
-    if (has_primary && !hands_over && !op->target.may_depose) {
+    /* If such a candidate were elected, it would take no writes until it had fetched those of the
+     * old primary, unless it can't reach that member. */
+    bool would_stall = has_primary && !is_near && (candidate->unheard >> view->primary & 1) == 0;
+    if (has_primary && !hands_over && (!op->target.may_depose || would_stall)) {
         /* The old primary won't be asked to step down, and only a failover may replace it without a
          * step-down. So give up this attempt.
          *

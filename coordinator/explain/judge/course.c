@@ -247,6 +247,8 @@ static void say_turn(const struct course_context *context, uint32_t region) {
         concern_say(context->course->next, "Noctua ends the move");
     } else if (region == move_users_region(context->s)) {
         concern_say(context->course->next, "Noctua undoes the move, back to %s,", name);
+    } else if (region == context->execution->to) {
+        concern_say(context->course->next, "Noctua begins the move again");
     } else {
         concern_say(context->course->next, "Noctua redirects the move to %s", name);
     }

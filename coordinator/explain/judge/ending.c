@@ -61,6 +61,9 @@ void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]) {
     } else if (ending->kind == ENDING_UNDONE) {
         concern_say(text, "%s %s, so Noctua began epoch %" PRIu64 " to undo the %s, back to %s",
                     move->to, why, move->epoch + 1, kind, ending->next_to);
+    } else if (text_equal(move->to, ending->next_to)) {
+        concern_say(text, "%s %s, so Noctua began the %s again, as epoch %" PRIu64, move->to, why,
+                    kind, move->epoch + 1);
     } else {
         concern_say(text, "%s %s, so Noctua redirected the %s to %s, as epoch %" PRIu64, move->to,
                     why, kind, ending->next_to, move->epoch + 1);

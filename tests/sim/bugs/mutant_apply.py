@@ -56,7 +56,7 @@ REPLACEMENTS = {
     "turn-to-destination": mutant(
         "a move is replaced by a move to the same region",
         [TURNED],
-        [(MOVE, "region != execution->to && spec_may_serve", "spec_may_serve")]),
+        [(MOVE, "(region != execution->to || may_repeat) &&", "")]),
     "turn-after-force": mutant(
         "a move that forces a config is ended or undone",
         [TURNED, ENDED],

@@ -82,7 +82,6 @@ RULE_MUTANTS = {
         "a region whose cut-over has failed ranks like any other",
         "        j->ruling->regions[r].failed_ms != 0 && !is_destination(j, r),\n",
         "",
-        features="third-region,runbooks",
     ),
     "stays-read-only": clause(
         "a move waits for ever for a destination whose database stays read-only",
@@ -179,7 +178,6 @@ RULE_MUTANTS = {
         "a cut-over begins without a current reading",
         "} else if (is_unread && !j->move->has_cut_over) {",
         "} else if (is_unread && false) {",
-        features="third-region,runbooks",
     ),
     "switches-unseen-runbook": clause(
         "the switch doesn't wait until the rule has seen how the runbook ended",
@@ -216,7 +214,6 @@ RULE_MUTANTS = {
         "a region with errors that looks dead for a moment loses its store, although its users can't follow",
         "may_be_alive && !j->is->regions[to].can_get_users",
         "false",
-        features="errors,before-switch",
     ),
     "dead-by-chance-few-copies": clause(
         "a region with errors that looks dead for a moment loses its store to a standby with too few copies",
@@ -251,7 +248,6 @@ RULE_MUTANTS = {
         "a move is replaced as soon as the answer differs",
         "return may_recover ? LONG_WAIT * is->confirm_ms : is->confirm_ms;",
         "return may_recover * 0;",
-        features="errors,before-switch",
     ),
     "no-patience-with-recovery": clause(
         "a destination that has just returned gets no extra time",
@@ -269,6 +265,19 @@ RULE_MUTANTS = {
         "a move is undone although its change of DNS may have taken effect",
         "ruling->reason == REASON_NO_DNS &&",
         "false &&",
+    ),
+    "promotion-never-repeated": clause(
+        "a runbook that has left a watched database read-only never runs again",
+        "j->is->users && is_worth_repeating(j)",
+        "j->is->users && is_worth_repeating(j) && false",
+        features="databases",
+    ),
+    "promotion-repeated-for-ever": clause(
+        "a failover whose runbook is broken is undone and begun again without end",
+        "return count >= 3;",
+        "return count >= 3 && false;",
+        file="situation.c",
+        features="databases",
     ),
     "asks-for-ever": clause(
         "a switchover's failed runbook waits for a person although the users' region is down",

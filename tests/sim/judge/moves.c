@@ -186,8 +186,11 @@ void judge_turn(struct sim *sim, const struct state *state, uint32_t s) {
     bool undoes = execution->to == home;
     bool was_under_way =
         old->to != home || old->active != home || (execution->is_ruled && !old->has_switched);
+    /* Only a promotion that readings can disprove is worth repeating. */
+    bool may_repeat = state->spec.services[s].database_count > 0 && !old->has_switched &&
+                      (old->has_evidence || old->has_left_dead_region);
     if (!(old->is_replaceable || old->has_lapsed_takeover) || !was_under_way ||
-        execution->to == old->to || undoes != (execution->turn == TURN_UNDO)) {
+        (execution->to == old->to && !may_repeat) || undoes != (execution->turn == TURN_UNDO)) {
         sim_broken(sim, TURNED, "%s: the %s %s to %s was %s", service->name,
                    kept->open.automatic ? "automatic" : "ordered",
                    execution_kind_text(kept->open.kind), world_regions[old->to],

@@ -157,6 +157,21 @@ TEST(test_a_destination_that_stays_read_only_loses_to_another_region, PLAY) {
     assert_int_equal(group_execution(group)->to, NORTH);
 }
 
+TEST(test_a_failed_promotion_is_tried_twice_more_if_no_other_region_can_serve, PLAY) {
+    struct group *group = open_with(0);
+    play_failover(group);
+    group->database[EAST] = unknown;
+    for (int tries = 1; tries <= 3; tries++) {
+        uint64_t epoch = group_service(group)->epoch;
+        play_program(group, play_begin_run(group), RUN_STEP_FAILED);
+        assert_int_equal(play_start(group, STEP_WRITABLE), CORE_OK);
+        group->database[WEST].began_index = group->index;
+        assert_int_equal(play_lead(group, 4 * CONFIRM_S), tries < 3);
+        assert_int_equal(group_execution(group)->to, WEST);
+        assert_int_equal(group_service(group)->epoch, epoch + (tries < 3));
+    }
+}
+
 TEST(test_a_database_that_the_runbook_restarts_does_not_make_its_region_lost, PLAY) {
     struct group *group = open_with(0);
     play_order(group, EXECUTION_SWITCHOVER, WEST);

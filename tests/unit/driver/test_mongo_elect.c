@@ -326,6 +326,15 @@ TEST(test_a_failover_does_not_depose_the_member_that_has_relieved_its_candidate,
     assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
 }
 
+/* The lagging majority would elect the candidate, which takes no writes until it has caught up. */
+TEST(test_a_failover_lets_writes_go_on_while_its_candidate_is_far_behind, set_up) {
+    for (uint32_t i = 1; i < MEMBERS; i++) {
+        set.members[i].behind_s = 11;
+    }
+    assert_string_equal(promote(true), "");
+    assert_non_null(strstr(sent.message, "m2:1 is more than 10 s behind the primary"));
+}
+
 TEST(test_a_new_primary_may_fetch_what_a_living_member_has, set_up) {
     set.primary = NOBODY;
     set.members[0].is_silent = true;
