@@ -23,20 +23,20 @@ static const struct value_row capacity_rows[] = {
     {"replicas", VALUE_NUMBER_OR_WORD, AT(replicas), .low = 1, .high = COPIES_MAX,
      .zero_word = "match", .standard = "match",
      .doc =
-         "how many replicas a move asks for. `match`: the active region's 24-hour peak plus 10 %"},
+         "how many copies a move asks for. `match`: the active region's 24-hour peak plus 10 %"},
     {"minimum", VALUE_NUMBER, AT(minimum), .low = 1, .high = COPIES_MAX, .standard = "1",
-     .doc = "the fewest replicas that a move asks for"},
+     .doc = "the fewest copies that a move asks for"},
     {"enough", VALUE_PERCENT, AT(enough_percent), .standard = "50%",
-     .doc = "how many of the replicas must be ready before a failover sends users there"},
+     .doc = "how many of the copies must be ready before a failover sends users there"},
     {"ready_within", VALUE_DURATION, AT(ready_within_ms), .low = READY_MIN_MS, .high = READY_MAX_MS,
      .standard = "3m",
      .doc = "the longest time that a failover waits for `enough`. A switchover that isn't ready by "
             "then doesn't begin"},
     {"ready_by", VALUE_WORD, AT(ready_by), .words = ready_by_words, .standard = "platform",
-     .doc = "who says that a replica is ready"},
+     .doc = "who says that a copy is ready"},
     {"standby", VALUE_NUMBER_OR_WORD, AT(standby), .high = COPIES_MAX, .zero_word = "none",
      .standard = "none",
-     .doc = "how many replicas `noctuactl capacity SERVICE --standby` leaves in a region where the "
+     .doc = "how many copies `noctuactl capacity SERVICE --standby` leaves in a region where the "
             "service isn't active"},
 };
 const struct value_table spec_capacity_keys = {capacity_rows, ARRAY_LENGTH(capacity_rows),

@@ -101,7 +101,7 @@ static void check_prepare(const struct service_reader *s, const struct yaml_node
         if (service->policy.prepare == PREPARE_SUSPECTED && !service->capacity[i].has_standby) {
             find_error(s->findings, node,
                        "prepare: capacity '%s' couldn't be lowered after a false alarm; give it "
-                       "`standby`, the number of replicas at rest",
+                       "`standby`, the number of copies at rest",
                        service->capacity[i].name);
         }
     }

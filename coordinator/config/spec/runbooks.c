@@ -29,7 +29,7 @@ static const struct value_row step_rows[] = {
      .doc = "scales up this `capacity` in the active region; never scales down",
      .schema = SCHEMA_NAME},
     {"restart", VALUE_OTHER,
-     .doc = "restarts every replica of this `capacity`, with the platform's own strategy",
+     .doc = "restarts every copy of this `capacity`, with the platform's own strategy",
      .schema = SCHEMA_NAME},
     {"run", VALUE_OTHER,
      .doc = "name and arguments of a program in the node's directory `programs`; the program runs "
@@ -45,7 +45,7 @@ static const struct value_row step_rows[] = {
     {"switchover", VALUE_OTHER, .doc = "likewise, as `noctuactl switchover` does",
      .schema = SCHEMA_NAME},
     {"to", VALUE_NUMBER, AT(copies), .low = 1, .high = COPIES_MAX,
-     .doc = "`scale`: the minimum number of replicas"},
+     .doc = "`scale`: the minimum number of copies"},
     {"for", VALUE_DURATION, AT(for_ms), .low = 0, .high = DAY_MS, .standard = "0s",
      .doc = "`http`: how long the responses must keep matching"},
     {"expect", VALUE_OTHER, .doc = "`http`: accepted status, as in a check; default: 200-399",
