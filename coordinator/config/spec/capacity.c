@@ -22,8 +22,7 @@ static const struct value_row capacity_rows[] = {
 #include "core/target_kinds.def"
     {"replicas", VALUE_NUMBER_OR_WORD, AT(replicas), .low = 1, .high = COPIES_MAX,
      .zero_word = "match", .standard = "match",
-     .doc =
-         "how many copies a move asks for. `match`: the active region's 24-hour peak plus 10 %"},
+     .doc = "how many copies a move asks for. `match`: the active region's 24-hour peak plus 10 %"},
     {"minimum", VALUE_NUMBER, AT(minimum), .low = 1, .high = COPIES_MAX, .standard = "1",
      .doc = "the fewest copies that a move asks for"},
     {"enough", VALUE_PERCENT, AT(enough_percent), .standard = "50%",

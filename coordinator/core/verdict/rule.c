@@ -665,11 +665,9 @@ static void plan_turn(const struct judging *j) {
 /* Whether to begin the open move again, because its runbook has left a watched database read-only.
  * The cause may have passed, and users whose region is lost have no other hope. */
 static bool is_worth_repeating(const struct judging *j) {
-    uint32_t to = j->move->to;
-    return is_leaving(j) && j->is_lost && j->is->now_ms >= j->ruling->certain_ms &&
-           j->is->regions[to].gate == REASON_FAILED &&
-           find_lacks(j, to) == REASON_BIT(REASON_FAILED) && !j->is->was_fruitless &&
-           j->move->mover == MOVER_NOCTUA && !j->move->needs_permission;
+    return j->move->may_repeat && j->move->mover == MOVER_NOCTUA && is_leaving(j) && j->is_lost &&
+           j->is->now_ms >= j->ruling->certain_ms && !j->is->was_fruitless &&
+           find_lacks(j, j->move->to) == REASON_BIT(REASON_FAILED);
 }
 
 /* --- the rule; 4. With no reason to move, or no destination, the users' region is chosen --- */

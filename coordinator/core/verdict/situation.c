@@ -384,6 +384,10 @@ static void read_move(const struct reading *r, struct situation *is) {
     move->asks = run != NULL && run->phase == RUN_ASKS;
     move->is_runbook_active = run != NULL && !move->asks;
     move->has_failed = move->has_failed || move->asks;
+    struct gate_reading gates[GATE_COUNT];
+    move->may_repeat =
+        stays_read_only(r) &&
+        policy_read_turn_gates(r->state, r->input, r->service, execution->to, gates) == GATE_COUNT;
     is->runbook_timeout_ms = run != NULL ? run->timeout_ms : 0;
 
     bool has_lease =

@@ -87,6 +87,8 @@ struct move_facts {
     bool is_runbook_active; /* `before_switch` is running, and isn't waiting for a person */
     bool asks;              /* `before_switch` has failed, and waits for a person's answer */
     bool has_failed;        /* a step of the cut-over has failed, or is stuck */
+    /* A watched database stays read-only, and every gate would let the move begin again. */
+    bool may_repeat;
     bool is_paused;
     /* Noctua may not redirect the move by itself, because the service's mode isn't `auto`,
      * automation is halted, or an override such as a veto applies. */
