@@ -207,11 +207,12 @@ static void note_failure(const struct judging *j, uint32_t r) {
 /* Returns the time from which the death of the users' region is certain, or 0 if there is no doubt.
  * A region that fails many probes may be voted down for `confirm` by chance, while it still serves
  * users. A region that hasn't answered since the users arrived may still be starting, which matters
- * if the destination doesn't answer either. If the region's nodes are silent too, there is no
- * doubt. */
+ * if the destination doesn't answer either, and no runbook explains that. If the region's nodes are
+ * silent too, there is no doubt. */
 static uint64_t find_certain_ms(const struct judging *j) {
     const struct situation *is = j->is;
-    bool may_start = j->ruling->trial_ms != 0 && is_leaving(j) && is_voted_down(j, j->move->to);
+    bool may_start = j->ruling->trial_ms != 0 && is_leaving(j) && is_voted_down(j, j->move->to) &&
+                     !ruling_excuses(j->ruling, j->move->to);
     if (!j->is_lost || !(is->had_errors || may_start) || is->regions[is->users].is_silent) {
         return 0;
     }

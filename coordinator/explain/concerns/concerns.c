@@ -89,7 +89,7 @@ static const struct row rows[] = {
     ROW("STORE WRITABLE",      SERVICE,  NOW,  STORE_WRITABLE,    store_writable,    NULL,
         "`before_switch` may have left a data store writable outside the active region.", NULL),
     ROW("TOO LITTLE CAPACITY", SERVICE,  NOW,  CAPACITY,          capacity,          "runs fewer copies than its move wanted",
-        "The new region runs fewer replicas than the move wanted, or was a cold standby and fails "
+        "The new region runs fewer copies than the move wanted, or was a cold standby and fails "
         "its checks.", NULL),
     ROW("RECORDS ELSEWHERE",   SERVICE,  NOW,  RECORDS_ELSEWHERE, records_elsewhere, "has DNS records that send users to another region",
         "DNS records point to a region that isn't active.", NULL),
