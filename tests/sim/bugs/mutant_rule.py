@@ -327,7 +327,6 @@ RULE_MUTANTS = {
         "users of a lost region are sent to a destination that is down",
         "if (is_voted_down(j, to) && (is_uncertain || !is_last_resort(j, to))) {",
         "if (false) {",
-        features="third-region,runbooks",
     ),
     "last-resort-by-chance": clause(
         "a region with errors that looks dead for a moment is left for a standby that never answered",
