@@ -103,8 +103,10 @@ static bool may_be_stopped(const struct judging *j, uint32_t r) {
 static uint64_t find_excuse_ms(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     /* Noctua's steps can't silence a region's nodes or kill the members of its replica set, so
-     * these failures always count against the region. */
-    if (is->regions[r].is_silent || (r == is->users && is->cannot_return)) {
+     * these failures always count against the region. A lag says nothing about the application,
+     * and every member seems to lag for a moment when writes resume after an election. */
+    bool lacks_members = r == is->users && is->cannot_return && is->regions[r].gate != REASON_LAG;
+    if (is->regions[r].is_silent || lacks_members) {
         return 0;
     }
     if (may_be_stopped(j, r)) {

@@ -314,8 +314,8 @@ RULE_MUTANTS = {
     ),
     "silence-excused": clause(
         "a region whose nodes are silent is excused too",
-        "if (is->regions[r].is_silent || (r == is->users && is->cannot_return)) {",
-        "if (false) {",
+        "if (is->regions[r].is_silent || lacks_members) {",
+        "if (lacks_members && false) {",
     ),
     "switches-to-restarting-region": clause(
         "users are sent to a destination that hasn't come back after the runbook",

@@ -140,6 +140,12 @@ void database_advance(struct sim *sim, uint32_t s) {
     }
     find_source(sim, s);
     memset(database->followers, 0, sizeof database->followers);
+    bool was_gone = database->is_gone;
+    database->is_gone = !is_writable(sim, s, database->source) || !is_up(sim, database->source);
+    if (was_gone && !database->is_gone) {
+        database->back_us = sim->now_us;
+        database->gap_us = sim->now_us - database->source_us;
+    }
     for (uint32_t r = 0; r < world_serving_count(sim); r++) {
         if (is_writable(sim, s, r) && is_up(sim, r)) {
             database->has_us[r][r] = has_writers(sim, s, r) ? sim->now_us : database->has_us[r][r];
@@ -203,6 +209,8 @@ void database_judge(struct sim *sim, const struct state *state, uint32_t s) {
     }
     uint64_t most_us =
         (spec->databases[0].max_lag_ms + spec->databases[0].max_lag_age_ms) * SIM_MS + REPORTED_US;
+    /* When the source returns, the lag jumps by its absence, which no reading shows at once. */
+    most_us += sim->now_us < database->back_us + REPORTED_US ? database->gap_us : 0;
     bool is_new = database->judged_epoch != execution->epoch;
     database->judged_epoch = execution->epoch;
     if (is_new && execution->automatic && !sim->options.has_random_rule &&

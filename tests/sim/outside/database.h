@@ -16,7 +16,9 @@ struct sim_database {
     uint64_t has_us[DATABASE_REGIONS][DATABASE_REGIONS];
     uint32_t followers[DATABASE_REGIONS]; /* of each writable store */
     uint32_t active, source;
-    uint64_t source_us; /* when the source was last writable and within reach */
+    uint64_t source_us;       /* when the source was last writable and within reach */
+    bool is_gone;             /* the source isn't so now */
+    uint64_t back_us, gap_us; /* when it last came back, and after how long */
     uint64_t
         current_us[DATABASE_REGIONS]; /* when each region last had all of the source's writes */
     uint64_t follows_us[DATABASE_REGIONS];     /* when each was last writable, or streamed */
