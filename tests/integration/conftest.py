@@ -70,7 +70,9 @@ def of_part(items, part):
     for item in filter(of_replica_sets, items):
         test = (item.path, getattr(item, "originalname", item.name))
         is_left = test in seen or item.get_closest_marker("slow") is not None
-        if part is None or is_left == (part == "rest"):
+        # Only tests of replica sets can run on simulated servers too. The stage `real` runs the others.
+        is_only_real = is_left and item.get_closest_marker("real") is not None and item.path.parent.name != "mongo"
+        if part is None or (is_left == (part == "rest") and not is_only_real):
             chosen.append(item)
         seen.add(test)
     return chosen
