@@ -147,9 +147,9 @@ def test_the_way_back_of_a_primary_that_was_cut_off(group, pair):
         link.start()
     group.world.region(EAST, "up")
     wait_for_concern(group, "TWO PRIMARIES")
-    refused = group.ctl("switchover", "nocturnal", "--to", EAST, "--skip", "replication_lag", "--skip", "target_healthy",
-                        "--reason", "test", "--yes", check=False)
-    assert "database_source" in refused.stderr and "has two primaries" in refused.stdout
+    refused = group.ctl("switchover", "nocturnal", "--to", EAST, "--skip", "replication_lag",
+                        "--skip", "target_healthy", "--reason", "test", "--yes", check=False).stdout
+    assert refused.startswith("REFUSED") and "database_source" in refused and "has two primaries" in refused
 
     assert f"bytes of WAL that {WEST} lacks" in run_runbook(group, "stop-old-primary")
     assert not pair.east.takes_writes() and pair.east.rows() == {7}
