@@ -48,8 +48,8 @@ static void give_up_election(struct mongo_op *op, enum retry retry) {
 
 /* --- what the members' answers say --- */
 
-static bool is_ahead(const struct mongo_member *member, const struct mongo_member *other) {
-    return mongo_optime_compare(&member->optime, &other->optime) > 0;
+static bool is_ahead(const struct mongo_member *member, const struct mongo_member *rival) {
+    return mongo_optime_compare(&member->optime, &rival->optime) > 0;
 }
 
 /* Whether the candidate would win an election now. It would if a majority of the voters answer and

@@ -37,10 +37,12 @@ bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_
         uint32_t suspected =
             GATE_BIT(GATE_DATABASE_SOURCE) | (lags ? GATE_BIT(GATE_REPLICATION_LAG) : 0);
         bool fails_target = (failing & GATE_BIT(GATE_DATABASE_TARGET)) != 0;
-        if (fails_target && (!database_answers(there->role) || there->obstacle[0] != '\0')) {
-            database_say_role(facts, service, d, to, there, text);
-        } else if (fails_target || (failing & suspected) == 0) {
+        bool is_fit = database_answers(there->role) && there->obstacle[0] == '\0';
+        if (fails_target ? is_fit : (failing & suspected) == 0) {
             continue;
+        }
+        if (fails_target) {
+            database_say_role(facts, service, d, to, there, text);
         } else if (view.primaries == 0) {
             concern_say(text, "no primary of %s answers", name);
         } else if (view.primaries != UINT32_C(1) << primary) {
