@@ -94,6 +94,16 @@ def test_a_bad_program_makes_the_role_unknown_and_delays_nothing_else(group, wor
                           20, "the hung program and its child are gone")
 
 
+@pytest.mark.slow
+def test_a_promotion_that_fails_once_needs_nobody(group, world):
+    write_scripts(group, east="exit 1", mended=f"cat > {WEST} <<'END'\n{PRIMARY}\nEND\n",
+                  promote="mv mended promote; exit 1")
+    world.region(EAST, "refuse")
+    group.wait_for_active(WEST, 90)
+    assert group.wait_for_end()["result"] == "done" and world.dig() == [noctua.ADDRESSES[WEST]]
+    assert "began the failover again" in group.ctl("status", check=False).stdout
+
+
 def test_a_switchover_that_leaves_no_primary_says_so(group):
     write_scripts(group, promote=f"cp {WEST} {EAST}; exit 1")
     group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
