@@ -117,7 +117,7 @@ static const struct row rows[] = {
     ROW("MOVE UNDONE",         SERVICE,  NOW,  MOVE_TURNED,       move_undone,       NULL,
         "Noctua moved the service back.", NULL),
     ROW("MOVE REDIRECTED",     SERVICE,  NOW,  MOVE_TURNED,       move_redirected,   NULL,
-        "Noctua chose a third region.", NULL),
+        "Noctua chose a third region, or began the move again.", NULL),
     ROW("BACKUP MISSING",      SERVICE,  NOW,  BACKUP_MISSING,    backup_missing,    "has missed two backups in a row",
         "No runbook with `counts_as: backup` has succeeded for two periods.", NULL),
     ROW("BACKUP LATE",         SERVICE,  NOW,  BACKUP_LATE,       backup_bad,        "has no recent backup in S3",
