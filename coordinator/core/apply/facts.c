@@ -252,6 +252,16 @@ enum core_error apply_feature(struct apply *a) {
     return CORE_OK;
 }
 
+/* Records the time at which a suspected region turned out to be alive. An outage that has outlasted
+ * its window was real, although a gate or the mode has prevented the move. If it counted, a longer
+ * window would hide the next such outages from the person on call. */
+static void count_false_alarm(const struct state *state, struct service *service) {
+    if (service->suspect.note == NOTE_NONE || !state_has(state, FEATURE_TRUE_ALARMS)) {
+        service->unsuspect_ms[service->unsuspect_next] = committed_time_nonzero(state);
+        service->unsuspect_next = (service->unsuspect_next + 1) % RECENT_MOVE_MAX;
+    }
+}
+
 /* Closes each confirm window that the votes no longer support. There are two cases:
  *
  * 1. Too few regions vote down, and another region sees the suspected region alive. If votes are
@@ -277,9 +287,7 @@ static void derive_unsuspect(struct apply *a) {
         } else if (is_alive_again && service->suspect.of_errors) {
             unsuspect(a, s, WORDS_ERRORS_OVER);
         } else if (is_alive_again) {
-            /* Record the time of this false alarm in the ring buffer unsuspect_ms. */
-            service->unsuspect_ms[service->unsuspect_next] = committed_time_nonzero(state);
-            service->unsuspect_next = (service->unsuspect_next + 1) % RECENT_MOVE_MAX;
+            count_false_alarm(state, service);
             unsuspect(a, s, WORDS_ALIVE);
         } else if (votes.down >= votes.need && votes_down_since_suspect(state, s) < votes.need) {
             unsuspect(a, s, WORDS_OTHER_REGIONS);

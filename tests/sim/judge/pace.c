@@ -133,7 +133,7 @@ static void count_move(struct judged_pace *pace, const struct state *state) {
     pace->counted_ms[pace->count++ % MOVE_END_KEPT_MAX] = now_ms(state);
 }
 
-/* A window for `down` that an opinion closes was a false alarm. */
+/* A window for `down` that an opinion closes was a false alarm, unless a NOTE had confirmed it. */
 static void note_window(struct judged_pace *pace, const struct state *state, uint32_t s,
                         const struct command *command) {
     const struct suspect *suspect = &state->services[s].suspect;
@@ -142,7 +142,8 @@ static void note_window(struct judged_pace *pace, const struct state *state, uin
     if (pace->is_suspected && !suspect->open && by_votes) {
         pace->false_alarms_ms[pace->false_alarm_count++ % MOVE_END_KEPT_MAX] = now_ms(state);
     }
-    pace->is_suspected = suspect->open && !suspect->of_errors;
+    bool is_confirmed = suspect->note != NOTE_NONE && state_has(state, FEATURE_TRUE_ALARMS);
+    pace->is_suspected = suspect->open && !suspect->of_errors && !is_confirmed;
 }
 
 /* Below feature level 4, a move counts and starts `cooldown` at its end. */

@@ -153,6 +153,29 @@ TEST(test_false_alarms_lengthen_the_window, ADOPTED) {
     assert_false(group_saw(group, EVENT_BLOCKED));
 }
 
+/* Returns the confirm window after FLAP_MAX outages that outlasted it, and that `cooldown` held. */
+static uint64_t confirm_ms_after_blocked_outages(struct group *group) {
+    assert_int_equal(group_tick(group), CORE_OK);
+    group_service(group)->last_move_end_ms = group->state->time_ms;
+    for (uint32_t i = 0; i < FLAP_MAX; i++) {
+        run_s(group, EVERYBODY, east_down, CONFIRM_S + 10);
+        assert_int_equal(group_service(group)->suspect.note, NOTE_BLOCKED);
+        run_s(group, EVERYBODY, all_up, 2);
+    }
+    return steady_confirm_ms(group->state, 0);
+}
+
+/* A longer window would hide the next outages, and nobody would be asked to help. */
+TEST(test_a_confirmed_outage_is_no_false_alarm, ADOPTED) {
+    assert_int_equal(confirm_ms_after_blocked_outages(*state), CONFIRM_S * 1000);
+}
+
+TEST(test_level_4_counts_a_confirmed_outage_as_a_false_alarm, ADOPTED) {
+    struct group *group = *state;
+    group->state->feature_level = group->supports = 4;
+    assert_int_equal(confirm_ms_after_blocked_outages(group), 4 * CONFIRM_S * 1000);
+}
+
 TEST(test_older_levels_keep_no_memory_of_regions, ADOPTED) {
     struct group *group = *state;
     group->state->feature_level = group->supports = 2;
