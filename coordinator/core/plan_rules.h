@@ -85,13 +85,18 @@ bool bounds_exempt_move(const struct state *state, uint32_t service);
 bool bounds_were_fruitless(const struct state *state, uint32_t service);
 /* Returns the time until which those cut-overs forbid another, or 0. */
 uint64_t bounds_fruitless_end_ms(const struct state *state, uint32_t service);
+/* Counts the latest automatic moves to the region that were given up because a step had failed. A
+ * success ends the count, and so does a person's move there, or an hour without such a move before
+ * `until_ms` or between two of them. */
+uint32_t service_failed_moves(const struct state *state, uint32_t service, uint32_t region,
+                              uint64_t until_ms);
 /* Adds one move to the service's recent moves, whose number the spec's key `max_moves` limits. */
 void service_note_move(struct state *state, uint32_t service);
 /* Returns the time at which the service's last `cooldown` started, or 0 if there was no automatic
  * move. */
 uint64_t service_last_move_ms(const struct state *state, uint32_t service);
 /* The first function counts the service's automatic moves within the time window of `max_moves`.
- * The second counts its false alarms (suspicions that ended without a move) within
+ * The second counts its false alarms (suspicions that ended unconfirmed) within
  * FLAP_WINDOW_MS. */
 uint32_t service_recent_moves(const struct state *state, uint32_t service);
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service);

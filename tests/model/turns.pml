@@ -121,9 +121,10 @@ byte tries;          /* cut-overs of such moves, since users moved, a person can
 #define MAY_BE_REPLACED ((IS_AUTOMATIC && !may_lapse) || (kind == SWITCHOVER && !half_moved) || \
                          (kind == PERSONS_FAILOVER && !RULE(PERSON_STANDS)))
 #define HAS_LEFT_DEAD_REGION (IS_OPEN && users != active_region && standing[users] == DEAD)
+#define MAY_REPEAT ((has_evidence || HAS_LEFT_DEAD_REGION) && !has_switched) /* a promotion */
 #define MAY_TURN_TO(r) ((takeover_lapsed && ((r) == users || !RULE(LAPSE_SPENDS_EVIDENCE))) || \
                         (MAY_BE_REPLACED && (IS_LEAVING || !has_switched || !RULE(EVIDENCE_IS_SPENT)) && \
-                         ((r) != to || (has_evidence && !has_switched)) && /* to repeat a promotion */ \
+                         ((r) != to || MAY_REPEAT) && \
                          ((r) == users || (r) == active_region || has_evidence || HAS_LEFT_DEAD_REGION || \
                           !RULE(EVIDENCE))))
 #define ONLY_ENDS(r) (IS_OPEN && (r) == active_region && (r) == users && !LEAVES_PARTS)

@@ -43,7 +43,8 @@ enum core_error apply_ruling(struct apply *a) {
 
 enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to) {
     struct execution *execution = &a->state->services[service].execution;
-    if (!move_may_turn_to(a->state, service, to)) {
+    /* The leader never asks before it repeats a move. */
+    if (to == execution->to || !move_may_turn_to(a->state, service, to)) {
         return CORE_NO_REGION;
     }
     execution->is_turn_rejected = false;

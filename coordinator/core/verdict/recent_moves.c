@@ -4,10 +4,12 @@
 #include <assert.h>
 
 #include "apply/apply.h"
+#include "base/text.h"
 #include "core/level4_moves.h"
 #include "core/move.h"
 #include "old_moves.h"
 #include "plan_rules.h"
+#include "words.h"
 
 #define FRUITLESS_WINDOW_MS UINT64_C(3600000)
 /* A region that has been dead for this many times `confirm` may be left in spite of that bound. */
@@ -102,6 +104,25 @@ uint64_t bounds_fruitless_end_ms(const struct state *state, uint32_t service) {
                                       (uint64_t)state->spec.services[service].policy.confirm_ms;
     dead_ms = s->ruling.retry_ms > dead_ms ? s->ruling.retry_ms : dead_ms;
     return dead_ms < end_ms ? dead_ms : end_ms;
+}
+
+uint32_t service_failed_moves(const struct state *state, uint32_t service, uint32_t region,
+                              uint64_t until_ms) {
+    uint32_t count = 0;
+    for (uint64_t i = 1; i <= state->move_count && i <= MOVE_MAX; i++) {
+        const struct move *move = &state->moves[(state->move_count - i) % MOVE_MAX];
+        if (move->would_have || !text_equal(move->service, state->services[service].name) ||
+            !text_equal(move->to, state->spec.regions[region].name)) {
+            continue;
+        }
+        if (move->result == RESULT_DONE || !text_equal(move->actor, WORDS_AUTO) ||
+            move->wall_ms + move->took_ms + FRUITLESS_WINDOW_MS <= until_ms) {
+            break;
+        }
+        count += move->cause == REASON_FAILED;
+        until_ms = move->cause == REASON_FAILED ? move->wall_ms : until_ms;
+    }
+    return count;
 }
 
 uint64_t service_last_move_ms(const struct state *state, uint32_t service) {

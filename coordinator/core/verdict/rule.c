@@ -652,10 +652,11 @@ static void plan_turn(const struct judging *j) {
         ruling->turn_ms = ruling->differs_ms + j->move->may_arrive_ms;
     }
     /* 4. An undo would give the lease and the database back to the region to which users are still
-     * sent. That is impossible while the region is down and its nodes are silent too. So postpone
-     * the undo, unless a person's pause has caused it. */
-    if (ruling->to == is->users && is->is_deprived && is->regions[is->users].is_silent &&
-        is_voted_down(j, is->users) && ruling->reason != REASON_PAUSED) {
+     * sent. That is impossible while the region is down and its nodes are silent too, and useless
+     * while no user can get there. So postpone the undo, unless a person's pause has caused it. */
+    bool is_gone = is->regions[is->users].is_silent || is->is_deserted;
+    if (ruling->to == is->users && is->is_deprived && is_gone && is_voted_down(j, is->users) &&
+        ruling->reason != REASON_PAUSED) {
         ruling->turn_ms = RULING_UNDATED;
     }
     bool was_due = goes_on && is->last->is_turn_due && is->last->turn_ms == ruling->turn_ms;

@@ -28,7 +28,9 @@
 #define SET_STUCK_MS 90000
 /* A watched database gets this long to finish a promotion that a failed runbook has begun. */
 #define PROMOTION_MS 10000
-#define FAILURES_MS 3600000 /* see keeps_failing */
+/* So many promotions of watched databases may fail in a row. Without this bound, a dead region is
+ * left again and again, and each try and each undo runs the runbook. */
+#define PROMOTION_TRIES 3
 /* A move doesn't count on a member that lags by more than this, and by more than `max_lag`, to
  * acknowledge its majority write. */
 #define SET_BEHIND_MS 30000
@@ -128,19 +130,6 @@ static bool stays_read_only(const struct reading *r) {
            read_time_ms(r) >= proof->started_wall_ms + (has_failed ? PROMOTION_MS : SET_STUCK_MS);
 }
 
-/* Whether three moves to the region were given up within an hour because a step had failed. A dead
- * region is otherwise left again and again, and each try and each undo runs the runbook. */
-static bool keeps_failing(const struct reading *r, uint32_t region) {
-    uint32_t count = 0;
-    for (uint64_t i = 0; i < r->state->move_count && i < MOVE_MAX; i++) {
-        const struct move *move = &r->state->moves[i];
-        count += move->cause == REASON_FAILED && r->state->time_ms < move->wall_ms + FAILURES_MS &&
-                 text_equal(move->service, r->s->name) &&
-                 text_equal(move->to, r->state->spec.regions[region].name);
-    }
-    return count >= 3;
-}
-
 /* Returns the reason why the watched databases can't be promoted in the region, or REASON_NONE.
  * Once a move has begun to promote them, only the result counts for its destination. */
 static enum reason find_watched_lack(const struct reading *r, uint32_t region,
@@ -150,8 +139,8 @@ static enum reason find_watched_lack(const struct reading *r, uint32_t region,
     if (is_destination && move_has_promoted(&r->s->execution)) {
         return stays_read_only(r) ? REASON_FAILED : REASON_NONE;
     }
-    if (r->spec->database_count > 0 && region != move_users_region(r->s) &&
-        keeps_failing(r, region)) {
+    if (r->spec->database_count > 0 && !is_destination && region != move_users_region(r->s) &&
+        service_failed_moves(r->state, r->service, region, read_time_ms(r)) >= PROMOTION_TRIES) {
         return REASON_FAILED;
     }
     (void)database_find(r->state, r->input, r->service, region, findings);
@@ -336,8 +325,10 @@ static void read_dns_steps(struct reading *r, struct situation *is) {
     uint32_t left_regions = r->input->readings[r->service].left_regions;
     /* If the change is stuck, users have reached home all the same while the latch's region is
      * down. If home dies too, the move must be free to go elsewhere. */
-    bool have_fallen_back = r->zones_fail && users_fall_back_to(r, r->s->active) &&
-                            standing_of(r->state, r->service, r->s->active) != STANDING_DEAD;
+    bool falls_back = r->zones_fail && users_fall_back_to(r, r->s->active);
+    bool have_fallen_back =
+        falls_back && standing_of(r->state, r->service, r->s->active) != STANDING_DEAD;
+    is->is_deserted = falls_back && r->input->readings[r->service].latch_fails;
     if ((is->move.may_arrive_ms != 0 && (left_regions >> is->users & 1) != 0) || have_fallen_back) {
         is->users = r->s->active;
     }
@@ -387,6 +378,8 @@ static void read_move(const struct reading *r, struct situation *is) {
     struct gate_reading gates[GATE_COUNT];
     move->may_repeat =
         stays_read_only(r) &&
+        service_failed_moves(r->state, r->service, move->to, execution->start_wall_ms) + 1 <
+            PROMOTION_TRIES &&
         policy_read_turn_gates(r->state, r->input, r->service, execution->to, gates) == GATE_COUNT;
     is->runbook_timeout_ms = run != NULL ? run->timeout_ms : 0;
 

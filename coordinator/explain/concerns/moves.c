@@ -6,6 +6,7 @@
 
 #include "base/advice.h"
 #include "rows.h"
+#include "core/move.h"
 #include "core/pending.h"
 #include "explain/concern.h"
 #include "explain/target_advice.h"
@@ -181,8 +182,9 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
                 step->phase == STEP_WAITING &&
                         state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL) != NULL
                     ? "is paused"
-                : step->kind == STEP_WRITABLE ? "Noctua doesn't run before_switch again"
-                                              : "Noctua keeps trying",
+                : step->kind != STEP_WRITABLE ? "Noctua keeps trying"
+                : move_may_be_replaced(s)     ? "Noctua may soon run before_switch again"
+                                              : "Noctua doesn't run before_switch again",
                 concern->text);
     return true;
 }

@@ -97,15 +97,25 @@ static void choices_of_open(const struct story *story, json_t *choices) {
                              choices);
     } else if (run != NULL && execution->is_ruled && execution->automatic && !run->of_undo) {
         document_offer(choices,
-                       state->services[story->service].ruling.is_lost
-                           ? "if the runbook hangs, let it fail now; the move goes on without it"
-                           : "if the runbook hangs, let it fail now, which gives the move up",
+                       !state->services[story->service].ruling.is_lost
+                           ? "if the runbook hangs, let it fail now, which gives the move up"
+                       : execution_find_step(execution, STEP_WRITABLE) != NULL
+                           ? "if the runbook hangs, let it fail now; Noctua may run it again"
+                           : "if the runbook hangs, let it fail now; the move goes on without it",
                        ADVICE(runs_abort, DIGITS_OF(run->number)));
     }
+    bool has_offered_pause = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         bool may_be_released = step_transition_find(step, ON_RELEASE) != NULL;
         if (step->kind == STEP_WRITABLE && step->phase == STEP_INTENDED && !is_paused) {
+            if (move_may_be_replaced(&state->services[story->service])) {
+                document_offer(choices,
+                               "before you work on the database, keep Noctua from running "
+                               "before_switch again",
+                               ADVICE(pause, name));
+                has_offered_pause = true;
+            }
             document_offer(choices,
                            "promote the database by hand, and the move goes on; or, only if you "
                            "know that it takes writes",
@@ -133,7 +143,7 @@ static void choices_of_open(const struct story *story, json_t *choices) {
                            : "stop, which may leave the service between two regions",
                        ADVICE(cancel, name));
     }
-    if (pause == NULL) {
+    if (pause == NULL && !has_offered_pause) {
         document_offer(choices, "", ADVICE(pause, name));
     }
 }
@@ -178,34 +188,40 @@ static void offer_switchovers(const struct story *story, json_t *choices) {
 }
 
 static void choices_of_half_moved(const struct story *story, json_t *choices) {
-    const struct service *s = &story->facts->state->services[story->service];
+    const struct facts *facts = story->facts;
+    const struct service *s = &facts->state->services[story->service];
+    uint32_t from = s->execution.from, to = s->execution.to;
     /* The last execution is usually the move that left the service half-moved. But if its `from`
      * and `to` are equal, it is a later operation, such as a repair. The direction of the move is
      * then no longer known, so the choices can't be labelled "continue" and "reverse". */
-    bool knows_direction = s->execution.to != s->execution.from;
+    if (to == from) {
+        (void)offer_failover(story, to, "", choices);
+        return;
+    }
     /* A switchover loses no write, but needs both regions and their databases. */
     char onward[CONCERN_TEXT_SIZE], back[CONCERN_TEXT_SIZE];
-    bool was_planned = knows_direction && s->execution.kind == EXECUTION_SWITCHOVER &&
-                       !outage_looks_down(story->facts, story->service, s->execution.from);
-    bool is_unfit = was_planned &&
-                    !outage_find_switchover(story->facts, story->service, s->execution.to, onward);
-    if (was_planned && !is_unfit &&
-        outage_find_switchover(story->facts, story->service, s->execution.from, back)) {
+    bool was_planned = s->execution.kind == EXECUTION_SWITCHOVER &&
+                       !outage_looks_down(facts, story->service, from);
+    bool may_go_on = was_planned && outage_find_switchover(facts, story->service, to, onward);
+    if (may_go_on && outage_find_switchover(facts, story->service, from, back)) {
         document_offer(choices, "continue", onward);
         document_offer(choices, "reverse", back);
         return;
     }
-    const char *words = is_unfit ? "continue, even if that loses writes" : "continue";
-    bool is_back_better =
-        knows_direction &&
-        (is_unfit || outage_looks_down(story->facts, story->service, s->execution.to) ||
-         ending_suggests_return(story->facts->state, story->service));
+    /* The newest writes are in the active region, so only a failover out of it can lose them. */
+    bool onward_loses = was_planned && to != s->active;
+    const char *reverse =
+        was_planned && from != s->active ? "reverse, even if that loses writes" : "reverse";
+    bool is_back_better = (onward_loses && !may_go_on) ||
+                          outage_looks_down(facts, story->service, to) ||
+                          ending_suggests_return(facts->state, story->service);
     if (is_back_better) {
-        (void)offer_failover(story, s->execution.from, "reverse", choices);
+        (void)offer_failover(story, from, reverse, choices);
     }
-    (void)offer_failover(story, s->execution.to, knows_direction ? words : "", choices);
-    if (knows_direction && !is_back_better) {
-        (void)offer_failover(story, s->execution.from, "reverse", choices);
+    (void)offer_failover(
+        story, to, onward_loses ? "continue, even if that loses writes" : "continue", choices);
+    if (!is_back_better) {
+        (void)offer_failover(story, from, reverse, choices);
     }
 }
 

@@ -350,7 +350,7 @@ static void say_coming_turn(const struct course_context *context) {
     concern_say(next, "Unless that changes, ");
     say_turn(context, ruling->to);
     if (ruling->turn_ms == RULING_UNDATED) {
-        concern_say(next, " when a node there reports again");
+        concern_say(next, " when that region is back");
     } else {
         concern_say(next, " at %s", CLOCK_OR_DATE_OF(context->facts, ruling->turn_ms));
     }

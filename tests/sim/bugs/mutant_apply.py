@@ -57,6 +57,11 @@ REPLACEMENTS = {
         "a move is replaced by a move to the same region",
         [TURNED],
         [(MOVE, "(region != execution->to || may_repeat) &&", "")]),
+    "repeat-before-proof": mutant(
+        "a move is begun again while its runbook may still promote the databases",
+        [TURNED],
+        [(MOVE, "proof != NULL && proof->phase == STEP_INTENDED;", "proof != NULL;")],
+        options=("--random-rule", "--with", "before-switch,databases")),
     "turn-after-force": mutant(
         "a move that forces a config is ended or undone",
         [TURNED, ENDED],

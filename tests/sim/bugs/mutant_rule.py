@@ -140,8 +140,8 @@ RULE_MUTANTS = {
     ),
     "fall-back-unknown": clause(
         "a move is redirected from home, although the dead latch has sent the users there",
-        "have_fallen_back = r->zones_fail &&",
-        "have_fallen_back = false &&",
+        "falls_back && standing_of(",
+        "false && standing_of(",
         file="situation.c",
     ),
     "dying-cold-standby-tried-for-ever": clause(
@@ -239,9 +239,14 @@ RULE_MUTANTS = {
     # 4. Without a reason or a destination, the answer is the users' region.
     "undo-to-silent-region": clause(
         "parts are brought back to a region whose nodes are silent",
-        "is->is_deprived && is->regions[is->users].is_silent &&",
-        "false &&",
+        "is_gone = is->regions[is->users].is_silent ||",
+        "is_gone =",
         features="steer-config,lease,errors",
+    ),
+    "undo-to-deserted-region": clause(
+        "parts are brought back to a dead region whose users the latch has sent home",
+        " || is->is_deserted;",
+        ";",
     ),
     # 5. A different answer replaces the open move.
     "no-patience": clause(
@@ -274,8 +279,8 @@ RULE_MUTANTS = {
     ),
     "promotion-repeated-for-ever": clause(
         "a failover whose runbook is broken is undone and begun again without end",
-        "return count >= 3;",
-        "return count >= 3 && false;",
+        "#define PROMOTION_TRIES 3",
+        "#define PROMOTION_TRIES 300",
         file="situation.c",
         features="databases",
     ),

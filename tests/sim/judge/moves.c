@@ -187,8 +187,7 @@ void judge_turn(struct sim *sim, const struct state *state, uint32_t s) {
     bool was_under_way =
         old->to != home || old->active != home || (execution->is_ruled && !old->has_switched);
     /* Only a promotion that readings can disprove is worth repeating. */
-    bool may_repeat = state->spec.services[s].database_count > 0 && !old->has_switched &&
-                      (old->has_evidence || old->has_left_dead_region);
+    bool may_repeat = old->awaits_databases && (old->has_evidence || old->has_left_dead_region);
     if (!(old->is_replaceable || old->has_lapsed_takeover) || !was_under_way ||
         (execution->to == old->to && !may_repeat) || undoes != (execution->turn == TURN_UNDO)) {
         sim_broken(sim, TURNED, "%s: the %s %s to %s was %s", service->name,
@@ -247,6 +246,8 @@ void judge_note_move(struct sim *sim, const struct state *state, uint32_t s) {
     move->has_lapsed_takeover =
         execution->is_ruled && execution->result == RESULT_LAPSED && service->half_moved;
     move->has_switched = judged_has_switched(execution);
+    const struct step *proof = execution_find_step(execution, STEP_WRITABLE);
+    move->awaits_databases = is_open && proof != NULL && proof->phase == STEP_INTENDED;
     move->has_stages = execution->has_stages;
     move->to = execution->to;
     move->active = service->active;

@@ -175,6 +175,7 @@ struct judged_move {
     bool has_evidence;         /* DECIDE began it, or a move that it replaces */
     bool has_left_dead_region; /* it has switched, and the users' region is dead */
     bool is_replaceable, has_switched, has_stages;
+    bool awaits_databases;    /* its step `writable` is open */
     bool has_lapsed_takeover; /* it replaced another move, and then lapsed */
 };
 

@@ -157,19 +157,69 @@ TEST(test_a_destination_that_stays_read_only_loses_to_another_region, PLAY) {
     assert_int_equal(group_execution(group)->to, NORTH);
 }
 
-TEST(test_a_failed_promotion_is_tried_twice_more_if_no_other_region_can_serve, PLAY) {
+static void fail_promotion(struct group *group, uint32_t after_s) {
+    const struct run *run = play_begin_run(group);
+    play_wait(group, after_s);
+    play_program(group, run, RUN_STEP_FAILED);
+    assert_int_equal(play_start(group, STEP_WRITABLE), CORE_OK);
+    group->database[WEST].began_index = group->index;
+}
+
+/* The east dies, and each of three promotions of the west fails after `each_s`. */
+static struct group *fail_three_times(uint32_t each_s) {
     struct group *group = open_with(0);
     play_failover(group);
     group->database[EAST] = unknown;
     for (int tries = 1; tries <= 3; tries++) {
         uint64_t epoch = group_service(group)->epoch;
-        play_program(group, play_begin_run(group), RUN_STEP_FAILED);
-        assert_int_equal(play_start(group, STEP_WRITABLE), CORE_OK);
-        group->database[WEST].began_index = group->index;
+        fail_promotion(group, each_s);
         assert_int_equal(play_lead(group, 4 * CONFIRM_S), tries < 3);
         assert_int_equal(group_execution(group)->to, WEST);
         assert_int_equal(group_service(group)->epoch, epoch + (tries < 3));
     }
+    return group;
+}
+
+TEST(test_a_failed_promotion_is_tried_twice_more_if_no_other_region_can_serve, PLAY) {
+    (void)fail_three_times(1);
+    (void)fail_three_times(4000); /* as a runbook does that hangs until a long time-out */
+}
+
+/* The east returns after three failures, and the move is undone. */
+static struct group *return_after_three_failures(void) {
+    struct group *group = fail_three_times(1);
+    group->database[EAST] = primary;
+    play_revive(group, EAST);
+    assert_true(play_lead(group, 4 * CONFIRM_S));
+    play_assert_arrives(group, EAST);
+    return group;
+}
+
+TEST(test_three_failed_promotions_rule_a_region_out_for_an_hour, PLAY) {
+    struct group *group = return_after_three_failures();
+    play_kill(group, EAST);
+    assert_false(play_lead(group, 3000));
+    assert_true(play_lead(group, 700));
+    assert_int_equal(group_execution(group)->to, WEST);
+}
+
+TEST(test_a_person_may_try_a_region_whose_promotions_have_failed, PLAY) {
+    struct group *group = return_after_three_failures();
+    assert_int_equal(order(group, EXECUTION_SWITCHOVER, 0), CORE_OK);
+    assert_false(play_lead(group, 2));
+    assert_int_equal(group_service(group)->ruling.to, WEST);
+}
+
+TEST(test_nobody_is_asked_about_a_repetition, PLAY) {
+    struct group *group = open_with(0);
+    play_failover(group);
+    group->state->spec.services[0].mode = MODE_ADVISE;
+    fail_promotion(group, 1);
+    (void)group_choice(group, COMMAND_REJECT, "");
+    assert_false(group_execution(group)->is_turn_rejected);
+    assert_false(play_lead(group, 4 * CONFIRM_S));
+    assert_int_equal(move_turn_destination(group->state, 0), EAST);
+    assert_int_equal(group_choice(group, COMMAND_APPROVE, ""), CORE_NO_REGION);
 }
 
 TEST(test_a_database_that_the_runbook_restarts_does_not_make_its_region_lost, PLAY) {

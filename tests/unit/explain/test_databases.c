@@ -118,6 +118,24 @@ TEST(test_a_cancelled_switchover_goes_on_as_a_switchover, SHOWN) {
                 "reverse: noctuactl failover nocturnal --to us-east-1 --reason \"...\"");
 }
 
+/* After the switch, the newest writes are in the new region. */
+TEST(test_the_way_back_from_a_cancelled_switchover_warns_of_lost_writes, SHOWN) {
+    watch_ledger();
+    begin_switchover(STEP_WRITABLE);
+    finish_runbook();
+    carry_on_until(STEP_DNS);
+    assert_int_equal(group_service(&group)->active, WEST);
+    assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
+    group.database[WEST] = (struct database_reading){.role = DATABASE_PRIMARY};
+    group.database[EAST] = unknown;
+    pass(all_up, 1);
+    explain();
+    expect_text("choices.0",
+                "continue: noctuactl failover nocturnal --to us-west-2 --reason \"...\"");
+    assert_true(text_starts_with(json_string_value(at("choices.1")),
+                                 "reverse, even if that loses writes: noctuactl failover"));
+}
+
 TEST(test_ready_warns_of_an_obstacle_that_one_node_has, SHOWN) {
     static struct move_preview preview;
     struct facts facts;

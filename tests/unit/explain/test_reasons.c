@@ -155,7 +155,7 @@ TEST(test_the_three_turns_are_announced, TOLD) {
 
     open_failover(WITH_RUNBOOK);
     rule(EAST, ALLOW_PREPARING, REASON_DOWN, RULING_UNDATED);
-    expect_course("Noctua undoes the move, back to us-east-1, when a node there reports again.");
+    expect_course("Noctua undoes the move, back to us-east-1, when that region is back.");
     rule(EAST, ALLOW_PREPARING, REASON_DOWN, played->wall_ms);
     expect_course("Noctua undoes the move, back to us-east-1, now.");
 }

@@ -87,7 +87,7 @@ struct move_facts {
     bool is_runbook_active; /* `before_switch` is running, and isn't waiting for a person */
     bool asks;              /* `before_switch` has failed, and waits for a person's answer */
     bool has_failed;        /* a step of the cut-over has failed, or is stuck */
-    /* A watched database stays read-only, and every gate would let the move begin again. */
+    /* A watched database stays read-only, a try is left, and every gate allows another. */
     bool may_repeat;
     bool is_paused;
     /* Noctua may not redirect the move by itself, because the service's mode isn't `auto`,
@@ -123,6 +123,9 @@ struct situation {
     /* The move has switched away from the users' region, so the nodes no longer run that region's
      * checks that have `standby: skip`. */
     bool has_lost_checks;
+    /* The users' region has failed with the latch's bucket, and the records are stuck, so Route 53
+     * sends its users to the active region whatever Noctua does. */
+    bool is_deserted;
     bool runs_after_move; /* a runbook with the key `after` is running */
     /* `is_set_unread`: the leader has no current view of a database. `is_dns_unread`: a zone's
      * API hasn't answered the leader lately, and the latch can't send users to the move's
