@@ -217,7 +217,7 @@ static void skip_ended(struct evacuee *evacuee, const json_t *move, const json_t
     /* If Noctua has undone the move, the undo is the service's last move. Don't show the undo's
      * result, because "done" would suggest that the service has left the region. */
     if (field_is(move, "turn", "undo")) {
-        (void)TEXT_COPY(why, "its new region was down, so Noctua undoes the move");
+        (void)TEXT_COPY(why, "its new region couldn't take it, so Noctua undoes the move");
     } else {
         (void)snprintf(why, sizeof why, "epoch %" PRIu64 ": %s", field_u64(move, "epoch"),
                        view_result(move));

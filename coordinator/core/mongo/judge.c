@@ -166,6 +166,11 @@ void mongo_judge(const struct spec_mongo *mongo, const struct mongo_view *view, 
     }
 }
 
+bool mongo_is_far_behind(const struct mongo_view *view, const struct mongo_verdict *verdict) {
+    return verdict->kind == MONGO_CASE_HANDOVER && verdict->lag_ms != UINT64_MAX &&
+           verdict->lag_ms > UINT64_C(1000) * mongo_hold_s(&view->facts);
+}
+
 bool mongo_writes_alone(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                         uint32_t skipped_gates) {
     struct mongo_verdict verdict;

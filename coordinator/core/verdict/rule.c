@@ -415,6 +415,7 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
         {REASON_FAILED, (!j->is_lost || is_undo || may_be_alive) && has_failed(j, r)},
         {REASON_NOT_READY, !j->is_lost && is->is_deprived && !is_ready},
         {REASON_SET_BEHIND, !j->is_lost && is->is_set_behind && !j->move->has_promoted},
+        {REASON_SET_BEHIND, !j->is_lost && region->is_far_behind},
         {REASON_UNSIGNED, !j->is_lost && is->cannot_sign},
     };
     uint32_t lacks = 0;

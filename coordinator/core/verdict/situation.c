@@ -224,6 +224,16 @@ static bool shares_risk(const struct spec *spec, uint32_t a, uint32_t b) {
            text_equal(spec->regions[a].risk_group, spec->regions[b].risk_group);
 }
 
+static bool is_far_behind(const struct reading *r, uint32_t region, uint32_t skipped_gates) {
+    struct mongo_verdict verdict;
+    if (r->spec->policy.lease_ms == 0 || !spec_promotes(&r->spec->mongo) ||
+        (skipped_gates & GATE_BIT(GATE_REPLICATION_LAG)) != 0) {
+        return false;
+    }
+    mongo_judge(&r->spec->mongo, &r->view, region, &verdict);
+    return mongo_is_far_behind(&r->view, &verdict);
+}
+
 static struct region_facts read_region(const struct reading *r, const struct situation *is,
                                        uint32_t region) {
     const struct service_readings *readings = &r->input->readings[r->service];
@@ -253,6 +263,7 @@ static struct region_facts read_region(const struct reading *r, const struct sit
         .has_copies = r->spec->capacity_count == 0 || (readings->ready_regions >> region & 1) != 0,
         .is_platform_down = (readings->unread_regions >> region & 1) != 0,
         .was_lowered = execution->kind == EXECUTION_STANDBY && execution->to == region,
+        .is_far_behind = is_far_behind(r, region, is->move.skipped_gates),
         /* The probes of a cold standby fail until it has started, so those failures don't count
          * towards its error rate. */
         .errors_percent =

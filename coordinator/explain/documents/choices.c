@@ -72,12 +72,16 @@ static void choices_of_open(const struct story *story, json_t *choices) {
         execution->phase != EXECUTION_CANCELLING) {
         document_offer_end(choices, "let the move go on", pause);
     }
-    /* Noctua never undoes a person's failover, even if its destination dies or DNS fails. */
+    /* Noctua never undoes a person's failover, even if its destination dies, DNS fails, or no
+     * member can be promoted. */
+    const struct waiting_facts *waiting = &story->facts->waiting[story->service];
+    bool awaits_set = waiting->step < execution->step_count &&
+                      step_kinds[execution->steps[waiting->step].kind].target == TARGET_SET;
     bool is_stranded =
         is_move && move_is_persons_failover(execution) &&
-        (is_down || (course.has_switched &&
+        (is_down || ((course.has_switched || awaits_set) &&
                      move_users_region(&state->services[story->service]) == execution->from &&
-                     story->facts->waiting[story->service].for_ms >= STEP_LATE_MS)) &&
+                     waiting->for_ms >= STEP_LATE_MS)) &&
         execution->phase != EXECUTION_CANCELLING &&
         standing_is_settled(standing_of(state, story->service, execution->from));
     if (is_stranded) {
@@ -187,6 +191,25 @@ static void offer_switchovers(const struct story *story, json_t *choices) {
     }
 }
 
+/* One of the two ways out of a half-moved service. */
+struct way {
+    uint32_t to;
+    const char *word;
+    bool is_planned; /* a switchover is possible, with this command */
+    char command[CONCERN_TEXT_SIZE];
+    bool may_lose; /* the other region may have writes that a failover would leave behind */
+};
+
+static void offer_way(const struct story *story, const struct way *way, json_t *choices) {
+    char words[CONCERN_TEXT_SIZE] = "";
+    if (way->is_planned) {
+        document_offer(choices, way->word, way->command);
+        return;
+    }
+    concern_say(words, "%s%s", way->word, way->may_lose ? ", even if that loses writes" : "");
+    (void)offer_failover(story, way->to, words, choices);
+}
+
 static void choices_of_half_moved(const struct story *story, json_t *choices) {
     const struct facts *facts = story->facts;
     const struct service *s = &facts->state->services[story->service];
@@ -198,31 +221,26 @@ static void choices_of_half_moved(const struct story *story, json_t *choices) {
         (void)offer_failover(story, to, "", choices);
         return;
     }
-    /* A switchover loses no write, but needs both regions and their databases. */
-    char onward[CONCERN_TEXT_SIZE], back[CONCERN_TEXT_SIZE];
     bool was_planned = s->execution.kind == EXECUTION_SWITCHOVER &&
                        !outage_looks_down(facts, story->service, from);
-    bool may_go_on = was_planned && outage_find_switchover(facts, story->service, to, onward);
-    if (may_go_on && outage_find_switchover(facts, story->service, from, back)) {
-        document_offer(choices, "continue", onward);
-        document_offer(choices, "reverse", back);
-        return;
+    struct way onward = {.to = to, .word = "continue"}, back = {.to = from, .word = "reverse"};
+    if (was_planned) {
+        /* A switchover loses no write, but its runbook needs both regions and their databases.
+         * Only the gates of the way out of the active region check both. */
+        struct way *out = to != s->active ? &onward : &back, *stay = out == &back ? &onward : &back;
+        out->is_planned = outage_find_switchover(facts, story->service, out->to, out->command);
+        stay->is_planned = out->is_planned &&
+                           outage_find_switchover(facts, story->service, stay->to, stay->command);
+        /* A lease keeps writers from the new region until the switch. */
+        onward.may_lose = to != s->active;
+        back.may_lose =
+            from != s->active || facts->state->spec.services[story->service].policy.lease_ms == 0;
     }
-    /* The newest writes are in the active region, so only a failover out of it can lose them. */
-    bool onward_loses = was_planned && to != s->active;
-    const char *reverse =
-        was_planned && from != s->active ? "reverse, even if that loses writes" : "reverse";
-    bool is_back_better = (onward_loses && !may_go_on) ||
+    bool is_back_better = (onward.may_lose && !onward.is_planned) ||
                           outage_looks_down(facts, story->service, to) ||
                           ending_suggests_return(facts->state, story->service);
-    if (is_back_better) {
-        (void)offer_failover(story, from, reverse, choices);
-    }
-    (void)offer_failover(
-        story, to, onward_loses ? "continue, even if that loses writes" : "continue", choices);
-    if (!is_back_better) {
-        (void)offer_failover(story, from, reverse, choices);
-    }
+    offer_way(story, is_back_better ? &back : &onward, choices);
+    offer_way(story, is_back_better ? &onward : &back, choices);
 }
 
 /* Returns whether "wait" is useful advice. It is useful if Noctua may still move the service, or

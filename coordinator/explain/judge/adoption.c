@@ -234,7 +234,7 @@ static void find_doubt(const struct clues *clues, uint32_t remembered,
             spec->before_switch[0] != '\0' && s->before.other[0] != '\0') {
             concern_say(verdict->why,
                         "`before_switch` may have left stores writable in both %s and %s. Make one "
-                        "side read-only, and name the other",
+                        "side read-only, and name the other; this suggestion ignores the stores",
                         s->before.active, s->before.other);
         }
         return;

@@ -119,7 +119,7 @@ bool ending_suggests_return(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     return s->half_moved && execution->cancelled && execution->kind == EXECUTION_FAILOVER &&
-           execution->to == s->active && execution->from != s->active &&
+           (execution->to == s->active || execution_find_step(execution, STEP_FORCE) == NULL) &&
            move_users_region(s) == execution->from &&
            standing_is_settled(standing_of(state, service, execution->from));
 }

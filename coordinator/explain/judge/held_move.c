@@ -65,6 +65,17 @@ static uint32_t find_standby_in_maintenance(const struct state *state, uint32_t 
     return found;
 }
 
+/* Whether the rule avoids every standby because a cut-over there has failed. That lasts an hour. */
+static bool have_all_standbys_failed(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    bool have = s->suspect.open && s->ruling.suspect_index == s->suspect.index;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        have = have && (r == s->active || !spec_may_serve(&state->spec, service, r) ||
+                        s->ruling.regions[r].lack == REASON_FAILED);
+    }
+    return have;
+}
+
 static bool find_failover(const struct facts *facts, const struct outage *outage,
                           struct held_move *ret) {
     const uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
@@ -74,6 +85,7 @@ static bool find_failover(const struct facts *facts, const struct outage *outage
     bool is_allowed = state->spec.services[service].mode == MODE_AUTO ||
                       (state->spec.services[service].mode == MODE_ADVISE && suspect->approved);
     if (!is_allowed || suspect->rejected || state->halted ||
+        have_all_standbys_failed(state, service) ||
         !(suspect->open || votes_verdict(&outage->votes) == OPINION_DOWN)) {
         return false;
     }

@@ -142,7 +142,11 @@ static void say_member_to_promote(const struct stuck *stuck, const struct mongo_
     if (verdict->lag_ms == UINT64_MAX || verdict->age_ms == UINT64_MAX) {
         buffer_append_text(&line, "could be promoted; its lag isn't known. ");
     } else {
-        buffer_append_format(&line, "could be promoted, %s behind (%s old). ",
+        buffer_append_format(&line, "%s %s behind (%s old). ",
+                             mongo_is_far_behind(&stuck->view, verdict)
+                                 ? "can be promoted only after it catches up or the primary is "
+                                   "stopped; it is"
+                                 : "could be promoted,",
                              DURATION_OF(verdict->lag_ms), DURATION_OF(verdict->age_ms));
     }
     document_loss_line(&stuck->view, verdict, &line);

@@ -7,16 +7,22 @@ static const struct region_sample *final_region(const struct score *score, uint3
     return &score->samples[score->count - 1].regions[region];
 }
 
-/* Whether two automatic moves have sent users away and back by the armed latch. That leaves no trip
- * if Route 53's checkers were slower, but Noctua can't know how many checkers have followed. */
+/* Whether one move has sent users away by the armed latch, and an automatic one has sent them back.
+ * That leaves no trip if Route 53's checkers were slower, but Noctua can't know how many checkers
+ * have followed. If the first move was a person's, home must have answered since the second. */
 static bool has_recalled_latch(const struct score *score) {
-    uint32_t changes = 0;
+    uint32_t automatic = 0, ordered = 0;
     for (uint32_t t = 1; t < score->count; t++) {
         const struct sample *sample = &score->samples[t];
-        changes +=
-            sample[-1].is_by_latch && !sample->is_ordered && sample->evicts != sample[-1].evicts;
+        bool has_changed = sample[-1].is_by_latch && sample->evicts != sample[-1].evicts;
+        automatic += has_changed && !sample->is_ordered;
+        ordered += has_changed && sample->is_ordered;
+        if (automatic > 0 && ordered > 0 && !sample->evicts &&
+            sample->regions[NIGHT_HOME].answers) {
+            return true;
+        }
     }
-    return changes > 1;
+    return automatic > 1;
 }
 
 /* A night is shorter than `cooldown`, so it has one automatic move. A second one is free if the

@@ -101,6 +101,18 @@ TEST(test_a_set_is_behind_if_a_majority_write_needs_a_member_that_lags, PLAY) {
     assert_false(read_facts(group)->is_set_behind);
 }
 
+/* The primary wouldn't step down for that member, and meanwhile no region would have the lease. */
+TEST(test_a_region_that_answers_keeps_its_lease_while_the_candidate_is_far_behind, PLAY) {
+    struct group *group = play_open(WITH_SET);
+    group->state->spec.services[0].mongo.max_lag_ms = 120000;
+    play_failover_for_errors(group);
+    fall_behind(group, W1, 20);
+    fall_behind(group, W2, 20);
+    (void)play_lead(group, 2);
+    assert_int_equal(lease_region(group->state, 0), EAST);
+    assert_int_equal(group->state->moves[group->state->move_count - 1].cause, REASON_SET_BEHIND);
+}
+
 TEST(test_a_new_leader_without_reports_holds_nothing_against_the_destination, PLAY) {
     struct group *group = play_open(WITH_SET);
     play_order(group, EXECUTION_SWITCHOVER, WEST);

@@ -110,6 +110,13 @@ TEST(test_a_cancelled_switchover_goes_on_as_a_switchover, SHOWN) {
     expect_text("choices.1", "continue, even if that loses writes: noctuactl failover nocturnal "
                              "--to us-west-2 --skip replication_lag --reason \"...\"");
 
+    group.database[WEST] = standby;
+    assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-east-1", 0), CORE_OK);
+    pass(all_up, 1);
+    explain();
+    expect_text("choices.0", "continue: noctuactl switchover nocturnal --to us-west-2");
+    group.state->override_count = 0;
+
     /* The runbook of a switchover would fail without the other region. */
     group.database[WEST] = standby;
     pass((const enum opinion_value[REGION_MAX]){OPINION_UP, OPINION_DOWN, OPINION_UP}, 2);
@@ -133,6 +140,19 @@ TEST(test_the_way_back_from_a_cancelled_switchover_warns_of_lost_writes, SHOWN) 
     expect_text("choices.0",
                 "continue: noctuactl failover nocturnal --to us-west-2 --reason \"...\"");
     assert_true(text_starts_with(json_string_value(at("choices.1")),
+                                 "reverse, even if that loses writes: noctuactl failover"));
+}
+
+/* Without a lease, the new region may take writes as soon as it is promoted. */
+TEST(test_without_a_lease_the_way_back_warns_of_lost_writes_before_the_switch, SHOWN) {
+    watch_ledger();
+    begin_switchover(STEP_WRITABLE);
+    finish_runbook();
+    assert_int_equal(group_choice(&group, COMMAND_CANCEL, ""), CORE_OK);
+    group.state->spec.services[0].policy.lease_ms = 0;
+    pass((const enum opinion_value[REGION_MAX]){OPINION_UP, OPINION_DOWN, OPINION_UP}, 2);
+    explain();
+    assert_true(text_starts_with(json_string_value(at("choices.0")),
                                  "reverse, even if that loses writes: noctuactl failover"));
 }
 

@@ -246,6 +246,15 @@ TEST(test_in_a_window, SHOWN_WITH_SET) {
                                  "94s behind"));
 }
 
+TEST(test_a_member_far_behind_a_working_primary_is_not_called_promotable, SHOWN_WITH_SET) {
+    behind(W1, 94);
+    behind(W2, 95);
+    tell();
+    let_east_die(0);
+    assert_non_null(strstr(choices(), "w1:27017 can be promoted only after it catches up or the "
+                                      "primary is stopped; it is 94s behind"));
+}
+
 TEST(test_never_read, SHOWN_WITH_SET) {
     memset(&set, 0, sizeof set);
     set.primary = NONE_INDEX;

@@ -57,8 +57,8 @@ static const struct words {
      "must stay up for some more seconds, because two cut-overs were given up",
      "could not take the users"},
     {REASON_SET_BEHIND, "set_behind", "unfit",
-     "can't take the service while too few members of the replica set keep up",
-     "couldn't take the service while too few members of the replica set kept up"},
+     "can't take the service while members of the replica set lag too far behind",
+     "couldn't take the service while members of the replica set lagged too far behind"},
     {REASON_UNSIGNED, "unsigned", "unfit",
      "can't get the users, because the zone's primary can't sign the records",
      "couldn't get the users, because the zone's primary couldn't sign the records"},
@@ -171,6 +171,19 @@ TEST(test_a_turn_that_is_due_names_what_holds_it, TOLD) {
     expect_status("BLOCKED", "has no member within max_lag, and gate flapping fails for north");
     assert_int_equal(group_override(played, OVERRIDE_MAINTENANCE, "us-east-1", 0), CORE_OK);
     expect_course("and alice put us-east-1 into maintenance");
+}
+
+TEST(test_a_follower_advises_no_approval_of_an_undo_to_a_lost_database, TOLD) {
+    struct facts facts;
+    open_failover(WITH_SET);
+    rule(EAST, ALLOW_PREPARING, REASON_FAILED, played->wall_ms);
+    played->state->spec.services[0].mode = MODE_ADVISE;
+    group_service(played)->ruling.is_lost = true;
+    scene_facts(played, FOLLOWER_PLACE, &facts);
+    facts.waiting[0].step = NONE_INDEX;
+    keep(document_status(&facts));
+    expect_part("summary",
+                "unless a gate of the database blocks that. The choices: noctuactl explain");
 }
 
 TEST(test_each_wait_is_named, TOLD) {
@@ -303,6 +316,23 @@ TEST(test_a_failed_runbook_says_whether_its_failover_goes_on, TOLD) {
     expect_failed_run("to us-west-2 stopped at prepare");
 }
 
+TEST(test_a_persons_failover_that_cannot_promote_leads_back_to_a_region_that_is_up, TOLD) {
+    struct facts facts;
+    played = play_open(WITH_SET);
+    play_order(played, EXECUTION_FAILOVER, WEST);
+    play_until_sent(played, STEP_PROMOTE);
+    scene_facts(played, LEADER_PLACE, &facts);
+    facts.waiting[0].step = play_place_of(played, STEP_PROMOTE);
+    facts.waiting[0].for_ms = 60000;
+    keep(explanation_of_service(&facts));
+    expect_part("choices.0", "the old region is up, and users can't get to the new one");
+    assert_int_equal(group_choice(played, COMMAND_CANCEL, ""), CORE_OK);
+    play_on(played);
+    scene_facts(played, LEADER_PLACE, &facts);
+    keep(explanation_of_service(&facts));
+    expect_part("choices.0", "reverse: noctuactl failover nocturnal --to us-east-1");
+}
+
 /* --- a failover without a destination --- */
 
 TEST(test_a_follower_knows_why_the_leader_has_no_destination, TOLD) {
@@ -323,6 +353,8 @@ TEST(test_a_follower_knows_why_the_leader_has_no_destination, TOLD) {
         group_service(played)->ruling.chosen = 0;
         group_service(played)->ruling.regions[WEST].lack = lacks[i].lack;
         expect_said(document_status, "summary", lacks[i].text);
+        expect_said(document_status, "summary",
+                    lacks[i].lack == REASON_FAILED ? "does not move by itself: " : "at any moment");
     }
 }
 

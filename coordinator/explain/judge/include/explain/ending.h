@@ -39,8 +39,9 @@ bool ending_continues_thread(const struct state *state, uint32_t service, const 
  * unfinished one, such as an undo, is still open, the result is false. */
 bool ending_left_half_moved(const struct state *state, uint32_t service);
 
-/* Whether a failover was cancelled after its switch, and the old region, to which DNS still sends
- * the users, is up. Whoever cancelled it probably wants to go back. */
+/* Whether a failover was cancelled halfway, and the old region, to which DNS still sends
+ * the users, is up. Whoever cancelled it probably wants to go back, unless it has only
+ * forced a config so far. */
 bool ending_suggests_return(const struct state *state, uint32_t service);
 
 #endif
