@@ -199,6 +199,7 @@ RULE_MUTANTS = {
         "users are paused as soon as a cold standby's first error rates dip below the usual limit",
         "is_starting(j, to) ? NEWLY_BETTER_FACTOR :",
         "is_starting(j, to) ? ERRORS_BETTER_FACTOR :",
+        features="databases",
     ),
     "few-probes-overdue": clause(
         "users are paused for a cold standby with as many errors as soon as `ready_within` is over",
@@ -229,6 +230,7 @@ RULE_MUTANTS = {
         "users are sent from one region that has never answered to the next",
         "j->ruling->trial_ms == 0;",
         "true;",
+        features="databases",
     ),
     "primary-can-always-return": clause(
         "a region to which the primary can't return still counts as answering",
@@ -241,7 +243,6 @@ RULE_MUTANTS = {
         "parts are brought back to a region whose nodes are silent",
         "is_gone = is->regions[is->users].is_silent ||",
         "is_gone =",
-        features="steer-config,lease,errors",
     ),
     "undo-to-deserted-region": clause(
         "parts are brought back to a dead region whose users the latch has sent home",

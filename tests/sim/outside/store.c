@@ -58,6 +58,7 @@ void store_follow(struct sim *sim, const struct state *state, uint32_t s) {
                         !execution_is_open(execution) && !service->half_moved;
         store->writable = UINT32_MAX;
         store->skip_number = state->applied_index; /* older runs have not changed this store */
+        store->adoption_index = execution->decide_index;
         if (store->exists) {
             put_right(sim, s, service->active);
         }
