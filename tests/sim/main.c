@@ -29,6 +29,7 @@ static const char help[] =
     "                  [--wild] [--loss] [--rivals] [--no-databases]\n"
     "                  [--all-pairs] [--random-rule] [--without-standings]\n"
     "                  [--nights] [--plain] [--on-call] [--level N] [--limits] [--trace-all]\n"
+    "                  [--long-lag]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -50,6 +51,7 @@ static const char help[] =
     "only dies, or nothing happens. --level keeps the group at that feature level. --limits lists\n"
     "every fault, also those that a limit forces. --trace-all adds the nodes' logs to the trace.\n"
     "--on-call: in each night, somebody types the command of the newest page.\n"
+    "--long-lag: in each night, the replica set's `max_lag` is two minutes.\n"
     "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
     "--staged: in each world people and faults bring one moment about, again and again.\n"
     "Ctrl-C ends a run after the worlds that have begun, with its table; a second one at once.\n"
@@ -317,37 +319,22 @@ static void take_large_pages(char **argv) {
 
 int main(int argc, char **argv) {
     static const struct option long_options[] = {
-        {"seed", required_argument, NULL, 's'},
-        {"seeds", required_argument, NULL, 'n'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"seconds", required_argument, NULL, 't'},
-        {"batch", required_argument, NULL, 'b'},
-        {"shrink", no_argument, NULL, 'k'},
-        {"without", required_argument, NULL, 'w'},
-        {"small", no_argument, NULL, 'm'},
-        {"set", no_argument, NULL, 'o'},
-        {"salt", required_argument, NULL, 'a'},
-        {"with", required_argument, NULL, 'W'},
-        {"wild", no_argument, NULL, 'i'},
-        {"all-pairs", no_argument, NULL, 'p'},
-        {"staged", required_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 'v'},
-        {"month", no_argument, NULL, 'M'},
-        {"help", no_argument, NULL, 'h'},
-        {"ready", no_argument, NULL, 'R'},
-        {"loss", no_argument, NULL, 'L'},
-        {"rivals", no_argument, NULL, '2'},
-        {"story", required_argument, NULL, 'S'},
-        {"without-standings", no_argument, NULL, 'q'},
-        {"random-rule", no_argument, NULL, 'r'},
-        {"nights", no_argument, NULL, 'N'},
-        {"plain", no_argument, NULL, 'P'},
-        {"on-call", no_argument, NULL, 'O'},
-        {"level", required_argument, NULL, 'l'},
-        {"limits", no_argument, NULL, 'I'},
-        {"trace-all", no_argument, NULL, 'V'},
-        {"no-databases", no_argument, NULL, 'D'},
-        {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
+        {"jobs", required_argument, NULL, 'j'},    {"seconds", required_argument, NULL, 't'},
+        {"batch", required_argument, NULL, 'b'},   {"shrink", no_argument, NULL, 'k'},
+        {"without", required_argument, NULL, 'w'}, {"small", no_argument, NULL, 'm'},
+        {"set", no_argument, NULL, 'o'},           {"salt", required_argument, NULL, 'a'},
+        {"with", required_argument, NULL, 'W'},    {"wild", no_argument, NULL, 'i'},
+        {"all-pairs", no_argument, NULL, 'p'},     {"staged", required_argument, NULL, 'g'},
+        {"trace", no_argument, NULL, 'v'},         {"month", no_argument, NULL, 'M'},
+        {"help", no_argument, NULL, 'h'},          {"ready", no_argument, NULL, 'R'},
+        {"loss", no_argument, NULL, 'L'},          {"rivals", no_argument, NULL, '2'},
+        {"story", required_argument, NULL, 'S'},   {"without-standings", no_argument, NULL, 'q'},
+        {"random-rule", no_argument, NULL, 'r'},   {"nights", no_argument, NULL, 'N'},
+        {"plain", no_argument, NULL, 'P'},         {"on-call", no_argument, NULL, 'O'},
+        {"long-lag", no_argument, NULL, 'G'},      {"level", required_argument, NULL, 'l'},
+        {"limits", no_argument, NULL, 'I'},        {"trace-all", no_argument, NULL, 'V'},
+        {"no-databases", no_argument, NULL, 'D'},  {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
     struct sim_options options = {.seed = 1, .seconds = SEED_SECONDS_DEFAULT};
@@ -435,6 +422,9 @@ int main(int argc, char **argv) {
             break;
         case 'O':
             options.has_on_call = true;
+            break;
+        case 'G':
+            options.has_long_lag = true;
             break;
         case 'l':
             options.level = level_of(optarg);

@@ -88,6 +88,7 @@ struct sim_options {
     bool of_rivals;         /* rivals.c */
     bool of_night;          /* night.h */
     bool has_on_call;       /* a night in which somebody types what the pages say */
+    bool has_long_lag;      /* a night whose `max_lag` is longer than a step-down waits */
     bool is_plain;          /* a night in which home only dies, or nothing happens */
     bool lists_limits; /* a line for every fault of a night, also for one that a limit forces */
     uint32_t level;    /* at which the group begins; 0: drawn, or in a night the newest real one */

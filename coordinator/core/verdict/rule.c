@@ -396,6 +396,8 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     bool is_accepted = !is_new_try && (j->ruling->waived & REASON_BIT(why_unsteady(j, r))) != 0;
     bool is_ready = (is_steady(j, r) || is_accepted) && has_copies(j, r);
     bool is_up = is_steady(j, r) || is_starting(j, r) || is_last_resort(j, r);
+    bool serves =
+        !j->is_lost || (is->cannot_return && is->works_from_afar && !is_voted_down(j, is->users));
     const struct {
         enum reason reason;
         bool holds;
@@ -410,7 +412,7 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
          * also applies during an undo, so that the undo isn't replaced by a move to a region where
          * a step has failed. It applies too while the users' region may only look dead. */
         {REASON_NO_DNS, !j->is_lost && !region->can_get_users && is->has_parts},
-        {REASON_FEW_COPIES, !j->is_lost && lacks_copies(j, r)},
+        {REASON_FEW_COPIES, serves && lacks_copies(j, r)},
         {REASON_ERRORS, !j->is_lost && has_too_many_errors(j, r)},
         {REASON_FAILED, (!j->is_lost || is_undo || may_be_alive) && has_failed(j, r)},
         {REASON_NOT_READY, !j->is_lost && is->is_deprived && !is_ready},

@@ -455,6 +455,7 @@ static void read_spec(const struct reading *r, struct situation *is) {
     is->notice_ms = pace_fall_ms(spec) + REPORT_INTERVAL_MS;
     is->promotes = spec_has_promotion(spec);
     is->has_parts = is->promotes || spec->policy.lease_ms > 0;
+    is->works_from_afar = spec->policy.lease_ms == 0 && spec->before_switch[0] == '\0';
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         uint64_t within_ms = spec->capacity[c].ready_within_ms;
         is->ready_within_ms = within_ms > is->ready_within_ms ? within_ms : is->ready_within_ms;

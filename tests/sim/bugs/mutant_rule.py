@@ -6,10 +6,10 @@ FAULTS = ["worse-than-nothing", "stranded", "sent-to-worse", "needless-pause", "
           "restless", "two-stores", SERVES_LESS]
 
 
-def clause(what, old, new, features=None, file="rule.c"):
+def clause(what, old, new, features=None, file="rule.c", options=()):
     """`what` says how the rule behaves without the clause."""
     return Mutant(what, FAULTS, [(f"{CORE}verdict/{file}", old, new)],
-                  options=("--nights", *(("--with", features) if features else ())))
+                  options=("--nights", *options, *(("--with", features) if features else ())))
 
 
 RULE_MUTANTS = {
@@ -156,8 +156,13 @@ RULE_MUTANTS = {
     ),
     "waits-for-overdue-copies": clause(
         "a move waits for copies that don't come, instead of trying another region",
-        "!j->is_lost && lacks_copies(j, r)}",
-        "false}",
+        "serves && lacks_copies(j, r)}",
+        "serves && false}",
+    ),
+    "distant-primary-is-death": clause(
+        "a region that serves with a distant primary is left for too few copies",
+        "is->cannot_return && is->works_from_afar &&",
+        "false &&",
     ),
     "waits-without-parts": clause(
         "a region that answers lacks its parts while the destination starts",
@@ -210,6 +215,13 @@ RULE_MUTANTS = {
         "a region that answers loses its lease to a move whose majority write hangs",
         "!j->is_lost && is->is_set_behind &&",
         "false &&",
+    ),
+    "waits-for-far-member": clause(
+        "a region that answers loses its lease to a move whose member is too far behind for a step-down",
+        "!j->is_lost && region->is_far_behind}",
+        "false}",
+        features="steer-config,lease,errors",
+        options=("--long-lag",),
     ),
     "dead-by-chance-without-dns": clause(
         "a region with errors that looks dead for a moment loses its store, although its users can't follow",

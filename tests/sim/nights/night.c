@@ -44,7 +44,7 @@ static void draw_settings(struct sim *sim) {
     sim->errors_percent = world_with(sim, WITH_ERRORS) ? ERRORS_PERCENT : 0;
     sim->errors_window_ms = NIGHT_ERRORS_WINDOW_S * UINT64_C(1000);
     sim->lateness_ms = 40000;
-    sim->set_max_lag_ms = 5000;
+    sim->set_max_lag_ms = sim->options.has_long_lag ? 120000 : 5000;
     sim->set_max_lag_age_ms = 3600000;
     memset(sim->every_us, 0, sizeof sim->every_us);
 }

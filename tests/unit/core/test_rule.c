@@ -152,6 +152,19 @@ TEST(test_only_a_lost_region_is_left_for_a_flawed_one) {
     }
 }
 
+TEST(test_a_region_that_serves_with_a_distant_primary_is_not_left_for_few_copies) {
+    begin_between_two(MOVER_NOCTUA, STANDING_WELL);
+    promote();
+    is.cannot_return = true;
+    is.move.has_all_copies = false;
+    give_flaw(WEST, OVERDUE);
+    EXPECT(WEST, ALL, NONE);
+    is.works_from_afar = true;
+    EXPECT(EAST, PREPARING, FEW_COPIES);
+    set_standing(EAST, STANDING_DEAD);
+    EXPECT(WEST, ALL, NONE);
+}
+
 TEST(test_errors_lead_only_to_a_clearly_better_region) {
     enum reason lacks[REGION_MAX];
     begin(MOVER_NONE, STANDING_SICK);

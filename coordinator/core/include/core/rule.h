@@ -123,6 +123,9 @@ struct situation {
     /* A move may have promoted a database elsewhere, and the region to which users are sent has no
      * MongoDB member or watched database that is fit to become primary again. */
     bool cannot_return;
+    /* The service has neither a lease nor `before_switch`, so a region can serve its users with a
+     * MongoDB primary in another region. */
+    bool works_from_afar;
     /* The move has switched away from the users' region, so the nodes no longer run that region's
      * checks that have `standby: skip`. */
     bool has_lost_checks;
