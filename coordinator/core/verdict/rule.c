@@ -167,6 +167,8 @@ static void note_copies(const struct judging *j, uint32_t r) {
     bool is_dead =
         region->is_silent || region->is_platform_down || (!region->is_cold && is_voted_down(j, r));
     bool is_back = notes->was_dead && !is_dead;
+    /* Nor does the deadline run on if the move has ended in time without sending that request. */
+    bool is_unasked = region->was_not_raised && is->now_ms < notes->due_ms;
     if (is_leaving(j) && is_destination(j, r) && is->ready_within_ms != 0) {
         bool is_new_move = is->last->epoch != j->move->epoch;
         /* The first move to a region sets the deadline. A later automatic move renews the deadline
@@ -184,7 +186,7 @@ static void note_copies(const struct judging *j, uint32_t r) {
         if (j->is_lost && j->move->gets_too_few && notes->due_ms > is->now_ms) {
             notes->due_ms = is->now_ms;
         }
-    } else if (r == is->users || is_back || region->was_lowered ||
+    } else if (r == is->users || is_back || is_unasked || region->was_lowered ||
                is->now_ms > notes->due_ms + REMEMBER_MS ||
                (region->has_copies && region->is_voted_alive && !region->is_cold)) {
         notes->due_ms = 0;

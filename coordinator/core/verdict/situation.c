@@ -234,6 +234,16 @@ static bool is_far_behind(const struct reading *r, uint32_t region, uint32_t ski
     return mongo_is_far_behind(&r->view, &verdict);
 }
 
+static bool has_unsent_raise(const struct execution *execution) {
+    bool has = false;
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        has =
+            has || (step->kind == STEP_SCALE && step->phase == STEP_REFUSED && step->attempts == 0);
+    }
+    return has;
+}
+
 static struct region_facts read_region(const struct reading *r, const struct situation *is,
                                        uint32_t region) {
     const struct service_readings *readings = &r->input->readings[r->service];
@@ -263,6 +273,7 @@ static struct region_facts read_region(const struct reading *r, const struct sit
         .has_copies = r->spec->capacity_count == 0 || (readings->ready_regions >> region & 1) != 0,
         .is_platform_down = (readings->unread_regions >> region & 1) != 0,
         .was_lowered = execution->kind == EXECUTION_STANDBY && execution->to == region,
+        .was_not_raised = execution->to == region && has_unsent_raise(execution),
         .is_far_behind = is_far_behind(r, region, is->move.skipped_gates),
         /* The probes of a cold standby fail until it has started, so those failures don't count
          * towards its error rate. */

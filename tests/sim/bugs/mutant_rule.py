@@ -159,6 +159,11 @@ RULE_MUTANTS = {
         "serves && lacks_copies(j, r)}",
         "serves && false}",
     ),
+    "unasked-copies-overdue": clause(
+        "a region is ruled out for lacking copies that no move has asked for",
+        "region->was_not_raised && is->now_ms",
+        "false && is->now_ms",
+    ),
     "distant-primary-is-death": clause(
         "a region that serves with a distant primary is left for too few copies",
         "is->cannot_return && is->works_from_afar &&",

@@ -226,6 +226,17 @@ TEST(test_copies_are_ready_only_by_a_reading, PLAY) {
     assert_true(read_facts(group)->regions[WEST].has_copies);
 }
 
+/* The east has errors, and a failover is cancelled before its step `scale` has sent anything. */
+TEST(test_copies_that_were_never_asked_for_are_not_overdue, PLAY) {
+    struct group *group = play_open(WITH_COPIES);
+    play_failover_for_errors(group);
+    assert_false(play_lead(group, 2));
+    assert_int_not_equal(group_service(group)->ruling.regions[WEST].due_ms, 0);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    assert_false(play_lead(group, 2));
+    assert_int_equal(group_service(group)->ruling.regions[WEST].due_ms, 0);
+}
+
 TEST(test_a_lapsed_takeover_is_not_judged_once_its_destination_has_left_the_spec, PLAY) {
     struct group *group = play_open(0);
     struct execution *execution = &group_service(group)->execution;

@@ -33,6 +33,7 @@ struct region_facts {
     bool has_copies;       /* all pods, tasks or instances are ready, or there is no `capacity` */
     bool is_platform_down; /* the region's platform, such as Kubernetes, doesn't answer */
     bool was_lowered;      /* the service's last operation scales this region down to standby */
+    bool was_not_raised; /* the last move led here, and ended before it had asked for all copies */
     /* The region's member of the replica set can't be promoted yet (mongo_is_far_behind), and a
      * move would wait for it without the lease. */
     bool is_far_behind;
