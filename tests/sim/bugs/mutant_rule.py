@@ -51,6 +51,7 @@ RULE_MUTANTS = {
         "a destination stays a candidate when a gate closes",
         "{region->gate, region->gate != REASON_NONE},",
         "{region->gate, region->gate != REASON_NONE && is_new_try},",
+        features="third-region,steer-config",
     ),
     "unsteady-candidate": clause(
         "a region that has only just returned is a candidate",
