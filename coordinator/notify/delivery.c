@@ -112,7 +112,7 @@ bool delivery_send(struct http_client *http, const char *method, const char *url
                    const char *authorization, json_t *body, http_response_cb on_response,
                    void *context) {
     char *text = body == NULL ? NULL : json_dumps(body, JSON_COMPACT);
-    bool has_memory = body == NULL || text != NULL;
+    bool has_memory = text != NULL || strcmp(method, "GET") == 0;
     json_decref(body);
     if (has_memory) {
         const struct http_request request = {

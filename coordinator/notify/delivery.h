@@ -41,9 +41,9 @@ enum delivery_result delivery_prove(const struct http_response *response, enum d
  * where the receiver says so. */
 uint32_t delivery_longer_ms(uint32_t last_ms, const struct http_response *response);
 
-/* Sends `body` as JSON, and takes over its reference. `body` is NULL for a request without a body.
- * `authorization` is a whole header line, or NULL. Returns false, and never calls back, if jansson
- * has no memory. */
+/* Sends `body` as JSON, and takes over its reference. Only a GET has no body. `authorization` is a
+ * whole header line, or NULL. Returns false, and never calls back, if jansson had no memory to
+ * compose the body or to write it. */
 bool delivery_send(struct http_client *http, const char *method, const char *url,
                    const char *authorization, json_t *body, http_response_cb on_response,
                    void *context);

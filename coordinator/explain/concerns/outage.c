@@ -155,6 +155,10 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
     if (outage_say_doubt(facts, outage->service, doubt)) {
         concern_say(why, "; %s", doubt);
     }
+    if (held_move_have_standbys_failed(facts->state, outage->service)) {
+        concern_say(why, "; this obstacle ends within an hour, or when %s is certainly dead",
+                    region_name(facts->state, outage->region));
+    }
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
     static const char *const until[] = {"", " now, but can at any moment", " yet",
                                         " until more regions vote", ""};

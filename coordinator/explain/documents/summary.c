@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
+#include "explain/course.h"
 #include "explain/group.h"
 #include "explain/outage.h"
 #include "explain/words.h"
@@ -162,6 +163,16 @@ static bool comes_before_failovers(const struct concern *concern) {
     return concern->region != NONE_INDEX || (pressing & ALARM_BIT(concern->alarm)) != 0;
 }
 
+/* Says where the users are if the service has an open move. */
+static void say_open_move(const struct facts *facts, uint32_t service, char text[OPENING_SIZE]) {
+    struct course course;
+    if (service != NONE_INDEX && course_judge(facts, service, &course)) {
+        const struct service *s = &facts->state->services[service];
+        (void)text_append(text, OPENING_SIZE, "The move of %s to %s has not ended. %s. ", s->name,
+                          region_name(facts->state, s->execution.to), course.users);
+    }
+}
+
 /* Writes the sentences that stand before that of the most important concern. `only` is a service,
  * or NONE_INDEX for all. */
 static void say_opening(struct summary *summary, uint32_t only, char text[OPENING_SIZE]) {
@@ -175,6 +186,8 @@ static void say_opening(struct summary *summary, uint32_t only, char text[OPENIN
         if (text[0] != '\0' && summary->has_first && summary->first.is_expected_after_failover) {
             summary->first.sentence[0] = '\0';
         }
+        say_open_move(summary->facts, summary->has_first ? summary->first.service : NONE_INDEX,
+                      text);
     }
     say_all_urgent(summary, text);
 }

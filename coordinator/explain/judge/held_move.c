@@ -65,8 +65,7 @@ static uint32_t find_standby_in_maintenance(const struct state *state, uint32_t 
     return found;
 }
 
-/* Whether the rule avoids every standby because a cut-over there has failed. That lasts an hour. */
-static bool have_all_standbys_failed(const struct state *state, uint32_t service) {
+bool held_move_have_standbys_failed(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     bool have = s->suspect.open && s->ruling.suspect_index == s->suspect.index;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
@@ -85,7 +84,7 @@ static bool find_failover(const struct facts *facts, const struct outage *outage
     bool is_allowed = state->spec.services[service].mode == MODE_AUTO ||
                       (state->spec.services[service].mode == MODE_ADVISE && suspect->approved);
     if (!is_allowed || suspect->rejected || state->halted ||
-        have_all_standbys_failed(state, service) ||
+        held_move_have_standbys_failed(state, service) ||
         !(suspect->open || votes_verdict(&outage->votes) == OPINION_DOWN)) {
         return false;
     }

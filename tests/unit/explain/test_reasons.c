@@ -356,6 +356,8 @@ TEST(test_a_follower_knows_why_the_leader_has_no_destination, TOLD) {
         expect_said(document_status, "summary",
                     lacks[i].lack == REASON_FAILED ? "does not move by itself: " : "at any moment");
     }
+    group_service(played)->ruling.regions[WEST].lack = REASON_FAILED;
+    expect_said(document_status, "summary", "this obstacle ends within an hour");
 }
 
 static bool has_choice(const char *part) {
@@ -392,6 +394,15 @@ TEST(test_fruitless_cut_overs_are_named, TOLD) {
     group_service(played)->fruitless_ms[1] = played->state->time_ms;
     assert_false(play_lead(played, 2 * CONFIRM_S));
     expect_said(document_status, "summary", "because two cut-overs were given up");
+}
+
+TEST(test_a_failed_runbook_does_not_hide_an_open_failover, TOLD) {
+    played = play_open(WITH_RUNBOOK);
+    play_failover(played);
+    play_program(played, play_begin_run(played), RUN_STEP_FAILED);
+    expect_said(document_status, "summary", "nocturnal has a runbook that failed");
+    expect_said(document_status, "summary", "The move of nocturnal to us-west-2 has not ended");
+    expect_said(document_status, "summary", "Users are in us-east-1, which is down");
 }
 
 /* --- a store that the runbook couldn't reach --- */

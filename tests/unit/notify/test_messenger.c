@@ -371,6 +371,11 @@ TEST(each_service_has_its_proof) {
     }
 }
 
+/* A body is NULL if there was no memory to compose it. */
+TEST(a_post_without_its_body_is_not_sent) {
+    assert_false(delivery_send(NULL, "POST", "http://127.0.0.1:9/", NULL, NULL, NULL, NULL));
+}
+
 /* --- e-mail --- */
 
 struct smtp {
