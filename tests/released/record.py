@@ -27,6 +27,7 @@ from test_mongo_forced import forced, lose_the_majority, readmit, survivors  # n
 from test_mongo_move import EAST, FIVE, WEST, knows_all, section  # noqa: E402
 from test_people import begin_and_hold, clear  # noqa: E402
 from test_targets import RECORDS, record_sets  # noqa: E402
+from test_watched import PRIMARY, PROGRAM, SPEC as WATCHED, STANDBY, wait_for_row, write_scripts  # noqa: E402
 
 VERSION = re.search(r"^  version: '(.*)'", (ROOT / "meson.build").read_text(), re.M)[1]
 TARGET = HERE / f"{VERSION}.{noctua.FEATURE_LEVEL}"
@@ -192,6 +193,24 @@ def undone(group, replica_set, world):
     world.region(standby, "up")
 
 
+def watched(group, replica_set, world):
+    """A failover promotes a watched database, while `public_url` fails. Then the way back."""
+    url = "    public_url: {url: 'http://127.0.0.1:9/', record: none}\n"
+    active = group.service()["active"]
+    standby = WEST if active == EAST else EAST
+    swap = f"mv {EAST} swapped; mv {WEST} {EAST}; mv swapped {WEST}"
+    primary = PRIMARY.replace(f'"{WEST}"', f'"{EAST}", "{WEST}"')
+    write_scripts(group, **{active: primary, standby: STANDBY}, promote=swap)
+    group.apply_spec(spec(group, replica_set, cooldown="1s").replace("  declared:\n", WATCHED + url + "  declared:\n"))
+    wait_for_row(group, standby, lambda row: row["lag_ms"] == 0)
+    fall(group, world, active)
+    group.wait_for_active(standby)
+    group.wait_for_end()
+    world.region(active, "up")
+    group.wait_for_health()
+    switch_over(group, active, "--wait", "60")
+
+
 def missed(group, replica_set):
     """A scheduled run still waits for a person when the next two are due."""
     steps = "    runbooks:\n      often: {every: 1m, steps: [{approve: May it go on?}]}\n"
@@ -230,20 +249,30 @@ def refused(group):
         group.ctl(verb, "nocturnal", "--reason", "nothing is open", check=False)
 
 
-def recovered_elsewhere(group, world):
-    """Somebody's later incarnation has been at the zone: automation stops, until a person says so."""
+def write_later_fence(world):
     sets = world.control("GET", f"/zones/{noctua.ZONE}")["record_sets"]
     fence = next(r for r in sets if r["Name"].startswith("_noctua-"))
     later = re.sub(r"/(\d+)\.", lambda m: f"/{int(m[1]) + 1}.", fence["Values"][0])
-    group.wait_for_health()
-    _, _, _, undo = begin_and_hold(group, world, "attempted")
     world.edit({"set": {**fence, "Values": [later]}})
+
+
+def take_back(group, count, region):
+    wait_for_event(group, "superseded", count)
+    group.ctl("adopt", "nocturnal", "--take-back", "--to", region, "--yes", "--wait", "30", "--reason", "a mistake")
+
+
+def recovered_elsewhere(group, world):
+    """Somebody's later incarnation has been at the zone, during a move and between moves. Each time the group gives
+    the service up, and a person takes it back."""
+    group.wait_for_health()
+    _, active, _, undo = begin_and_hold(group, world, "attempted")
+    write_later_fence(world)
     undo()
     clear(world)
     group.wait_for_end()
-    world.edit({"set": fence})
-    wait_for_event(group, "halt")
-    group.ctl("resume-automation", "--reason", "it was a drill")
+    take_back(group, 1, active)
+    write_later_fence(world)
+    take_back(group, 2, active)
 
 
 def leaders(group, world):
@@ -296,7 +325,12 @@ def test_record(tmp_path):
     with (running_world(tmp_path / "world", "--kubernetes") as world,
           mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set):
         world.edit({"changes": [{"set": s} for s in record_sets()]})
-        group = noctua.Group(tmp_path / "group", world, cluster=CLUSTER).make(threshold=1000000, inspect="1s")
+        program = tmp_path / "bin" / "db.sh"
+        program.parent.mkdir(mode=0o755)
+        program.write_text(PROGRAM.format(tmp_path / "group"))
+        program.chmod(0o755)
+        group = noctua.Group(tmp_path / "group", world, cluster=CLUSTER).make(
+            threshold=1000000, inspect="1s", more=f"programs: {program.parent}")
         group.with_test_points()
         try:
             group.start()
@@ -306,6 +340,7 @@ def test_record(tmp_path):
             people(group, world)
             combined(group, replica_set, world)
             undone(group, replica_set, world)
+            watched(group, replica_set, world)
             missed(group, replica_set)
             runbooks(group, replica_set)
             refused(group)
@@ -336,7 +371,7 @@ def test_record(tmp_path):
         finally:
             stop(group)
         kinds = {e["kind"] for e in group.events(*EVENTS)}
-        print("never happened:", *sorted(set(EVENTS) - kinds - {"recovered"}))
+        print("never happened:", *sorted(set(EVENTS) - kinds - {"recovered", "halt", "halt-end"}))
         keep(group, last)
 
 
