@@ -145,9 +145,7 @@ class Cluster:
             (data / "lost+found").rmdir()
         if "clocks" in self.needs:
             self.set_clock(node, 0)
-            node.environment.update(LD_PRELOAD=noctua.faketime_library(), FAKETIME_NO_CACHE="1",
-                                    FAKETIME_TIMESTAMP_FILE=str(node.directory / "clock"),
-                                    FAKETIME_DONT_FAKE_MONOTONIC="1")
+            node.environment.update(noctua.clock_from(node.directory / "clock"))
 
     def _write_configs(self):
         more = f"programs: {self.directory}/programs\nalarm: {{url: {self.pager.url}/hook}}"

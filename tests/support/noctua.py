@@ -298,6 +298,13 @@ def faketime_library():
     return str(found[0])
 
 
+def clock_from(path):
+    """The environment of a process whose wall clock is off by what the file says. Without the last variable,
+    libfaketime ends each timed wait on the monotonic clock at once, and the waiting threads spin."""
+    return {"LD_PRELOAD": faketime_library(), "FAKETIME_TIMESTAMP_FILE": str(path), "FAKETIME_NO_CACHE": "1",
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1", "FAKETIME_FORCE_MONOTONIC_FIX": "0"}
+
+
 def at_offset(offset):
     """A command's wrapper: it runs with its clock that far off."""
     return ["env", f"LD_PRELOAD={faketime_library()}", f"FAKETIME={offset}"]

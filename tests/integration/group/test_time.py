@@ -27,12 +27,7 @@ def clocked(tmp_path, world, receiver):
         group.issue_again(*noctua.at_offset("-3d"))  # valid also for a clock that goes back
         for node in group.nodes.values():
             set_clock(node, "+0")
-            node.environment.update(
-                LD_PRELOAD=noctua.faketime_library(),
-                FAKETIME_TIMESTAMP_FILE=str(node.directory / "clock"),
-                FAKETIME_NO_CACHE="1",
-                FAKETIME_DONT_FAKE_MONOTONIC="1",
-            )
+            node.environment.update(noctua.clock_from(node.directory / "clock"))
             with open(node.config, "a", encoding="utf-8") as config:
                 config.write(f"alarm: {{url: {receiver.url}/hook}}\n")
 
