@@ -20,7 +20,6 @@ from jepsen.history import History, select
 
 CALM_S = 10  # between two faults, the system gets at most so long to serve again
 OVERTIME_S = 120  # on a slow machine the faults continue until enough has happened, at most so much longer
-TAKEOVER_S = 45  # after the faults, MongoDB gets so long to bring its primary to the preferred region by itself
 
 
 def wait_for(condition, seconds):
@@ -101,26 +100,11 @@ def type_in(cluster, f, words):
     cluster.history.perform("on-call", f, action, words)
 
 
-def step_distant_primary_down(cluster, active):
-    """During the faults, the set may elect a primary in another region. Under steady writes, MongoDB's priorities may
-    need minutes to bring it back, so the person on call follows the manual's remedy. The priorities are Noctua's job,
-    and nobody helps if they don't prefer the active region."""
-    primary = cluster.set.primary()
-    if not primary or "PRIMARY ELSEWHERE" not in [row["word"] for row in cluster.ask("status").get("concerns", [])]:
-        return
-    with contextlib.suppress(pymongo.errors.PyMongoError):
-        members = primary.command("replSetGetConfig")["config"]["members"]
-        if max(members, key=lambda member: member["priority"])["tags"]["region"] == active:
-            primary.command("replSetStepDown", 10, secondaryCatchUpPeriodSecs=5)
-            cluster.history.perform("on-call", "advice", lambda: ("ok", ""), ["rs.stepDown()"])
-
-
 def await_recovery(cluster):
     history = cluster.history
     if cluster.proxy:
         cluster.proxy.calm()
     history.add("nemesis", "info", "healed")
-    patient_until = history.now() + TAKEOVER_S
 
     def is_recovered():
         since = history.now() - 2
@@ -132,8 +116,6 @@ def await_recovery(cluster):
         for service, detail in details.items():
             if words := detail and advice(cluster, service, detail):
                 type_in(cluster, "advice", words)
-        if history.now() > patient_until and details["nocturnal"]:
-            step_distant_primary_down(cluster, details["nocturnal"]["active"])
         return False
 
     wait_for(is_recovered, checkers.RECOVERY_S)
