@@ -156,7 +156,7 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
         concern_say(why, "; %s", doubt);
     }
     if (held_move_have_standbys_failed(facts->state, outage->service)) {
-        concern_say(why, "; this obstacle ends within an hour, or when %s is certainly dead",
+        concern_say(why, "; a failed cut-over counts for an hour, or until %s is certainly dead",
                     region_name(facts->state, outage->region));
     }
     concern_say(concern->text, ", and nothing moves by itself: %s", why);

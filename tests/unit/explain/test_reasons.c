@@ -357,7 +357,7 @@ TEST(test_a_follower_knows_why_the_leader_has_no_destination, TOLD) {
                     lacks[i].lack == REASON_FAILED ? "does not move by itself: " : "at any moment");
     }
     group_service(played)->ruling.regions[WEST].lack = REASON_FAILED;
-    expect_said(document_status, "summary", "this obstacle ends within an hour");
+    expect_said(document_status, "summary", "a failed cut-over counts for an hour");
 }
 
 static bool has_choice(const char *part) {
