@@ -398,8 +398,8 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     bool is_accepted = !is_new_try && (j->ruling->waived & REASON_BIT(why_unsteady(j, r))) != 0;
     bool is_ready = (is_steady(j, r) || is_accepted) && has_copies(j, r);
     bool is_up = is_steady(j, r) || is_starting(j, r) || is_last_resort(j, r);
-    bool serves =
-        !j->is_lost || (is->cannot_return && is->works_from_afar && !is_voted_down(j, is->users));
+    bool serves = !j->is_lost || (is->cannot_return && is->works_from_afar &&
+                                  !is_voted_down(j, is->users) && !is->has_lost_checks);
     const struct {
         enum reason reason;
         bool holds;

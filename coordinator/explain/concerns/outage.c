@@ -155,7 +155,10 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
     if (outage_say_doubt(facts, outage->service, doubt)) {
         concern_say(why, "; %s", doubt);
     }
-    if (held_move_have_standbys_failed(facts->state, outage->service)) {
+    bool have_failed = held_move_have_standbys_failed(facts->state, outage->service);
+    if (have_failed && facts->state->spec.services[outage->service].database_count > 0) {
+        concern_say(why, "; a failed cut-over counts for up to an hour");
+    } else if (have_failed) {
         concern_say(why, "; a failed cut-over counts for an hour, or until %s is certainly dead",
                     region_name(facts->state, outage->region));
     }

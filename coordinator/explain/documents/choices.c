@@ -24,8 +24,8 @@
  * adds nothing for a pause, because choices_of_open already offers `noctuactl resume`. */
 static void offer_turn(const struct story *story, const struct course *course, json_t *choices) {
     bool undoes = course->turn_to == story->facts->state->services[story->service].active;
-    if (course->turn_gate == GATE_MODE || course->turn_gate == GATE_VETOED ||
-        course->turn_gate == GATE_TARGET_MAINTENANCE) {
+    if ((course->turn_gate == GATE_MODE && !course->is_doubtful) ||
+        course->turn_gate == GATE_VETOED || course->turn_gate == GATE_TARGET_MAINTENANCE) {
         document_offer(choices,
                        undoes ? "let Noctua undo the move" : "let Noctua redirect the move",
                        course->command);

@@ -268,11 +268,11 @@ static void describe_turn(const struct course_context *context) {
     if (course->turn_gate == GATE_MODE) {
         course->wait = COURSE_APPROVAL;
         /* The database of a lost region seldom passes its gates, and only the leader knows. */
-        bool is_doubtful = !knows_all_gates && context->s->ruling.is_lost &&
-                           course->turn_to == move_users_region(context->s);
-        when = is_doubtful ? " when you approve, unless a gate of the database blocks that"
-                           : " when you approve";
-        if (!is_doubtful) {
+        course->is_doubtful = !knows_all_gates && context->s->ruling.is_lost &&
+                              course->turn_to == move_users_region(context->s);
+        when = course->is_doubtful ? " when you approve, unless a gate of the database blocks that"
+                                   : " when you approve";
+        if (!course->is_doubtful) {
             advise_command(course, "To approve", ADVICE(approve, context->s->name, turn_region));
         }
     } else if (course->turn_gate != GATE_COUNT) {

@@ -67,7 +67,8 @@ static uint32_t find_standby_in_maintenance(const struct state *state, uint32_t 
 
 bool held_move_have_standbys_failed(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    bool have = s->suspect.open && s->ruling.suspect_index == s->suspect.index;
+    bool have = s->suspect.open && s->ruling.suspect_index == s->suspect.index &&
+                state->spec.services[service].target_count > 0;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         have = have && (r == s->active || !spec_may_serve(&state->spec, service, r) ||
                         s->ruling.regions[r].lack == REASON_FAILED);

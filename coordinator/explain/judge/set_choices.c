@@ -138,12 +138,14 @@ static uint32_t unskippable_gates(uint32_t gates) {
 static void say_member_to_promote(const struct stuck *stuck, const struct mongo_verdict *verdict) {
     assert(verdict->member < stuck->view.facts.member_count);
     struct buffer line = {0};
-    buffer_append_format(&line, "  %s ", stuck->view.facts.members[verdict->member].host);
+    const struct mongo_member *member = &stuck->view.facts.members[verdict->member];
+    buffer_append_format(&line, "  %s ", member->host);
     if (verdict->lag_ms == UINT64_MAX || verdict->age_ms == UINT64_MAX) {
         buffer_append_text(&line, "could be promoted; its lag isn't known. ");
     } else {
         buffer_append_format(&line, "%s %s behind (%s old). ",
-                             mongo_is_far_behind(&stuck->view, verdict)
+                             mongo_is_far_behind(&stuck->view, verdict) &&
+                                     (member->unheard >> stuck->view.primary & 1) == 0
                                  ? "can be promoted only after it catches up or the primary is "
                                    "stopped; it is"
                                  : "could be promoted,",

@@ -16,7 +16,7 @@ static bool has_recalled_latch(const struct score *score) {
         const struct sample *sample = &score->samples[t];
         bool has_changed = sample[-1].is_by_latch && sample->evicts != sample[-1].evicts;
         automatic += has_changed && !sample->is_ordered;
-        ordered += has_changed && sample->is_ordered;
+        ordered += has_changed && sample->is_ordered && sample->evicts;
         if (automatic > 0 && ordered > 0 && !sample->evicts &&
             sample->regions[NIGHT_HOME].answers) {
             return true;

@@ -163,6 +163,10 @@ TEST(test_a_region_that_serves_with_a_distant_primary_is_not_left_for_few_copies
     EXPECT(EAST, PREPARING, FEW_COPIES);
     set_standing(EAST, STANDING_DEAD);
     EXPECT(WEST, ALL, NONE);
+    /* The switch stops the check that failed, and so the dead region is voted alive. */
+    is.move.has_switched = is.has_lost_checks = true;
+    set_standing(EAST, STANDING_WELL);
+    EXPECT(WEST, ALL, NONE);
 }
 
 TEST(test_errors_lead_only_to_a_clearly_better_region) {

@@ -253,6 +253,10 @@ TEST(test_a_member_far_behind_a_working_primary_is_not_called_promotable, SHOWN_
     let_east_die(0);
     assert_non_null(strstr(choices(), "w1:27017 can be promoted only after it catches up or the "
                                       "primary is stopped; it is 94s behind"));
+    /* A failover does elect a member that can't reach the primary. */
+    set.members[W1].unheard = 1u << E1;
+    tell();
+    assert_non_null(strstr(choices(), "w1:27017 could be promoted, 94s behind"));
 }
 
 TEST(test_never_read, SHOWN_WITH_SET) {

@@ -173,6 +173,18 @@ TEST(test_a_turn_that_is_due_names_what_holds_it, TOLD) {
     expect_course("and alice put us-east-1 into maintenance");
 }
 
+static json_t *explanation_of_service(const struct facts *facts) {
+    return document_explain(facts, 0, NULL);
+}
+
+static bool has_choice(const char *part) {
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(at("choices")); i++) {
+        has = has || strstr(json_string_value(json_array_get(at("choices"), i)), part) != NULL;
+    }
+    return has;
+}
+
 TEST(test_a_follower_advises_no_approval_of_an_undo_to_a_lost_database, TOLD) {
     struct facts facts;
     open_failover(WITH_SET);
@@ -184,6 +196,8 @@ TEST(test_a_follower_advises_no_approval_of_an_undo_to_a_lost_database, TOLD) {
     keep(document_status(&facts));
     expect_part("summary",
                 "unless a gate of the database blocks that. The choices: noctuactl explain");
+    keep(explanation_of_service(&facts));
+    assert_false(has_choice("undo the move: noctuactl explain"));
 }
 
 TEST(test_each_wait_is_named, TOLD) {
@@ -218,10 +232,6 @@ TEST(test_a_region_that_may_only_look_dead_waits_for_dns, TOLD) {
     rule(WEST, ALLOW_PREPARING, REASON_FEW_COPIES, 0);
     group_service(played)->ruling.certain_ms = played->wall_ms + 30000;
     expect_course("has them all, or at 22:14:56 UTC (in 30s) if us-east-1");
-}
-
-static json_t *explanation_of_service(const struct facts *facts) {
-    return document_explain(facts, 0, NULL);
 }
 
 TEST(test_the_choice_to_abort_a_runbook_says_what_follows, TOLD) {
@@ -357,15 +367,13 @@ TEST(test_a_follower_knows_why_the_leader_has_no_destination, TOLD) {
                     lacks[i].lack == REASON_FAILED ? "does not move by itself: " : "at any moment");
     }
     group_service(played)->ruling.regions[WEST].lack = REASON_FAILED;
-    expect_said(document_status, "summary", "a failed cut-over counts for an hour");
-}
-
-static bool has_choice(const char *part) {
-    bool has = false;
-    for (size_t i = 0; i < json_array_size(at("choices")); i++) {
-        has = has || strstr(json_string_value(json_array_get(at("choices"), i)), part) != NULL;
-    }
-    return has;
+    expect_said(document_status, "summary", "for an hour, or until us-east-1 is certainly dead");
+    /* No death ends the ban that follows three failed promotions. */
+    played->state->spec.services[0].database_count = 1;
+    expect_said(document_status, "summary", "a failed cut-over counts for up to an hour.");
+    played->state->spec.services[0].target_count = 0;
+    expect_said(document_status, "summary", "does not move by itself");
+    assert_null(strstr(json_string_value(at("summary")), "failed cut-over"));
 }
 
 /* A person's failover goes on if its runbook fails, and would leave these users without service. */

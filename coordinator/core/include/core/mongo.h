@@ -314,7 +314,7 @@ uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime
  * die before sending it, or the request may arrive late. */
 uint32_t mongo_hold_s(const struct mongo_facts *facts);
 /* Whether the member to promote lags by more than a handover allows, behind a working primary. Not
- * even a failover then promotes that member. */
+ * even a failover then promotes that member, unless the member can't reach the primary. */
 bool mongo_is_far_behind(const struct mongo_view *view, const struct mongo_verdict *verdict);
 
 /* An estimate of the writes that are lost if a given member becomes primary without catching up

@@ -50,6 +50,8 @@ struct course {
     uint32_t turn_from;
     /* The gate that blocks the undo or redirection to `turn_to`; GATE_COUNT if no gate does. */
     enum gate turn_gate;
+    /* True if an approval may not help, and this node can't tell. `command` is then no approval. */
+    bool is_doubtful;
     /* A text that says why the move waits, for example "us-west-2 is down". Like the next two
      * texts, it doesn't end with a full stop. */
     char why[CONCERN_TEXT_SIZE];

@@ -23,7 +23,8 @@ struct held_move {
 /* Returns false if the service wouldn't move by itself even without its holds. */
 bool held_move_find(const struct facts *facts, uint32_t service, struct held_move *ret);
 /* Whether the rule avoids every standby because a cut-over there has failed. That lasts an hour,
- * unless the active region is certainly dead. */
+ * unless the active region is certainly dead. No death ends the hour that follows three failed
+ * promotions of a watched database. */
 bool held_move_have_standbys_failed(const struct state *state, uint32_t service);
 /* Appends what the service does without its holds, such as "moves to us-west-2 at once". */
 void held_move_say(const struct state *state, const struct held_move *move,
