@@ -104,8 +104,11 @@ static int ask_for_plan(struct session *session, json_t **ret_document) {
     query.what = (char *)(session->options->takes_back ? "taking-back" : "adoption");
     struct answer answer = session_ask(session, &query.base, ASK_LEADER);
     if (answer.reply != NULL && text_equal(answer.reply->error_code, "NOT_SUPPORTED")) {
-        answer.status = complain_with(EXIT_USAGE, "the leader is too old for --all: adopt each "
-                                                  "service by its name, or upgrade the group");
+        answer.status =
+            complain_with(EXIT_USAGE, "the leader is too old for %s",
+                          session->options->takes_back
+                              ? "--take-back: finish the upgrade first"
+                              : "--all: adopt each service by its name, or upgrade the group");
     } else if (answer.reply != NULL && answer.status != EXIT_DONE) {
         (void)complain_with(answer.status, "%s", answer.message);
     }

@@ -330,7 +330,7 @@ void pager_send(struct pager *pager) {
     struct page *next;
     for (struct page *page = TAILQ_FIRST(&pager->pages); page != NULL; page = next) {
         next = TAILQ_NEXT(page, link);
-        bool is_again = page->again_ms != 0 && now_ms >= page->again_ms;
+        bool is_again = page->again_ms != 0 && now_ms >= page->again_ms && page->gone_ms == 0;
         page->again_ms = is_again ? 0 : page->again_ms;
         page->is_fresh = false;
         for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {

@@ -247,6 +247,7 @@ def check_limits_of(group, release, backup):
         lead(group, "n2")
         group.ctl("spec", "apply", spec, "--dry-run")
         group.ctl("backup", backup)
+        assert "too old for --take-back" in group.ctl("adopt", "--all", "--take-back", check=False).stderr
         return
     is_refused(group, spec, 3, f"{ours} needs a newer version on n2 (")
     lead(group, "n2")

@@ -653,6 +653,15 @@ TEST(an_inherited_incident_that_holds_is_not_repeated_at_once, set_up, tear_down
     assert_got("+not_ready/shop +blocked/region:" EAST " ");
 }
 
+TEST(an_inherited_incident_is_not_repeated_once_its_cause_is_gone, set_up, tear_down) {
+    inherit(ALARM_DOWN, "shop", INCIDENT_TOLD);
+    add(ALARM_DOWN, "shop");
+    pass(10000);
+    scene.cause_count = 0;
+    pass(60000);
+    assert_got("-down/shop ");
+}
+
 TEST(an_end_follows_only_a_beginning_that_may_have_arrived, set_up, tear_down) {
     const struct http_response accepted = scene.answer;
     for (int sent = 0; sent < 2; sent++) {
