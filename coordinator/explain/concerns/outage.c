@@ -369,7 +369,8 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     const char *name = state->services[service].name;
     struct held_move move;
     if (!held_move_find(facts, service, &move) || move.end_ms == 0 ||
-        move.end_ms > facts->wall_ms + state->spec.services[service].policy.confirm_ms) {
+        move.end_ms > facts->wall_ms + state->spec.services[service].policy.confirm_ms ||
+        (move.end_ms < facts->wall_ms && facts_lacks_quorum(facts))) {
         return false;
     }
     /* Only a pause stops an open move, so that move can't share its region's page. */

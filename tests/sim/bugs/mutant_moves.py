@@ -70,7 +70,7 @@ HOLDS = {
         ["a promotion that has begun is not held (35)"],
         [(CORE + "pending.c", "return step_kinds[step->kind].move_stage == MOVE_REDIRECTS &&",
           "return (step_kinds[step->kind].move_stage == MOVE_REDIRECTS || step->kind == STEP_PROMOTE) &&")],
-        options=("--with", "setbacks,steer-config,lease"),
+        options=("--random-rule", "--with", "steer-config,lease"),
     ),
     "repair-held": Mutant(
         "`adopt` and a person's `repair` wait for a region that is down",

@@ -522,6 +522,13 @@ void judge_applied(struct sim_node *node) {
     if (command != NULL && command->kind == COMMAND_ATTEMPT) {
         judge_attempt(sim, state, command);
     }
+    if (command != NULL && command->kind == COMMAND_RULING) {
+        const struct ruling *ruling = &command->ruling.ruling;
+        sim_say(sim, "rule", "svc%u: epoch %llu, to region %u, allowance %u, reason %s%s%s",
+                command->ruling.service + 1, (unsigned long long)ruling->epoch, ruling->to,
+                ruling->allowance, reason_word(ruling->reason), ruling->is_lost ? ", lost" : "",
+                ruling->is_turn_due ? ", a turn is due" : "");
+    }
     judged->last_index = state->applied_index;
     if (state->time_ms < judged->last_time_ms) {
         sim_broken(sim, "committed time (18)", "it went back");

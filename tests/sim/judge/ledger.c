@@ -73,6 +73,7 @@ static void judge_end_of_outage(struct sim *sim, const struct state *state, uint
                                 const struct outage_record *ended) {
     const struct sim_ledger *kept = &sim->ledgers[s];
     sim_say(sim, "judge", "%s: the outage has ended, with proof %u", ended->service, ended->proof);
+    truth_look(sim, state); /* the last look may be from before the group was down */
     uint64_t down_us =
         smaller(truth_down_us(sim, s, kept->active), truth_observed_us(sim, NONE_INDEX));
     if (down_us > 2 * sim->truth.notice_us[s]) {

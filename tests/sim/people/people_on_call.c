@@ -182,7 +182,9 @@ void people_heed_pages(struct sim *sim) {
     for (uint32_t s = 0; s < sim->service_count; s++) {
         uint64_t alarms = pages_about(sim->pages, world_services[s], sim->now_us);
         if ((alarms & ALARM_BIT(ALARM_APPROVAL_WANTED)) != 0) {
-            people_ask_for(sim, WISH_APPROVE, s);
+            if (!sim->faults_on || people_may_wish(sim, WISH_APPROVE)) {
+                people_act_as(sim, WISH_APPROVE, s, false);
+            }
         }
         if ((alarms & ALARM_BIT(ALARM_STORE_WRITABLE)) != 0) {
             runbooks_mend_store(sim->runbooks, s);

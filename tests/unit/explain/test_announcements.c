@@ -126,6 +126,22 @@ TEST(test_only_an_end_that_lets_a_move_go_is_announced, SHOWN) {
     expect_page(ALARM_MOVE_SOON, NULL);
 }
 
+/* Only a log entry ends a veto, so the veto outlasts its time. */
+TEST(test_without_a_quorum_an_end_that_has_passed_is_not_announced, SHOWN) {
+    struct facts facts;
+    hold(OVERRIDE_VETO, "", 25000);
+    let_east_die(0);
+    look(&facts, 2);
+    facts.leads = false;
+    facts.leader_id = 0;
+    for (int has_passed = 0; has_passed < 2; has_passed++) {
+        found = (struct concern){.service = NONE_INDEX};
+        concerns_of_alarms(&facts, ALARM_BIT(ALARM_MOVE_SOON), keep_concern, &found);
+        assert_int_equal(found.alarm, has_passed ? ALARM_NONE : ALARM_MOVE_SOON);
+        facts.wall_ms += MINUTE;
+    }
+}
+
 TEST(test_the_end_of_cooldown_is_announced, SHOWN) {
     begin_failover(east_down);
     group_carry_out(&group);
