@@ -148,7 +148,7 @@ void judge_fence(struct sim *sim, uint32_t zone, const char *before, const char 
         sim_broken(sim, "fences are well-formed", "'%s' was written", text);
     }
     for (uint32_t i = 0; i < judged->effect_count; i++) {
-        struct effect *effect = &judged->effects[i];
+        struct fence_effect *effect = &judged->effects[i];
         if (effect->place != zone || !text_equal(effect->fence, text)) {
             continue;
         }
@@ -162,7 +162,7 @@ void judge_fence(struct sim *sim, uint32_t zone, const char *before, const char 
         deletes_again = deletes_again || (effect->deletes && effect->forgotten);
     }
     if (judged->effect_count < EFFECT_MAX) {
-        struct effect *effect = &judged->effects[judged->effect_count++];
+        struct fence_effect *effect = &judged->effects[judged->effect_count++];
         effect->place = zone;
         (void)TEXT_COPY(effect->fence, text);
         (void)snprintf(effect->eid, sizeof effect->eid, "%s", comment);
@@ -227,7 +227,7 @@ void judge_records(struct sim *sim, uint32_t zone, const char *fence, const char
 void judge_carried(struct sim *sim, uint32_t place, const char *fence, const char *eid) {
     struct judged *judged = sim->judged;
     if (!judged_has_landed(judged, eid) && judged->effect_count < EFFECT_MAX) {
-        struct effect *effect = &judged->effects[judged->effect_count++];
+        struct fence_effect *effect = &judged->effects[judged->effect_count++];
         effect->place = place;
         (void)TEXT_COPY(effect->fence, fence);
         (void)TEXT_COPY(effect->eid, eid);
@@ -243,7 +243,7 @@ void judge_forgotten(struct sim *sim, uint32_t zone, const char *was, const char
         eid_format(eid, fence.service, fence.incarnation, fence.epoch, fence.step);
     }
     for (uint32_t i = 0; i < judged->effect_count && was[0] != '\0'; i++) {
-        struct effect *effect = &judged->effects[i];
+        struct fence_effect *effect = &judged->effects[i];
         if (effect->place == zone && text_equal(effect->fence, was)) {
             if (!effect->may_repeat && judged_has_eid(&judged->done, eid)) {
                 sim_broken(sim, "done is done (14)", "%s was done and could still be forgotten",
@@ -265,7 +265,7 @@ void judge_forgotten(struct sim *sim, uint32_t zone, const char *was, const char
 void judge_deletion_forgotten(struct sim *sim, uint32_t zone, const char *comment) {
     struct judged *judged = sim->judged;
     for (uint32_t i = 0; i < judged->effect_count; i++) {
-        struct effect *effect = &judged->effects[i];
+        struct fence_effect *effect = &judged->effects[i];
         if (effect->place == zone && effect->deletes && text_equal(effect->eid, comment)) {
             effect->may_repeat = true;
             effect->forgotten = true;

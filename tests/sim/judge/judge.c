@@ -522,6 +522,7 @@ void judge_applied(struct sim_node *node) {
     if (command != NULL && command->kind == COMMAND_ATTEMPT) {
         judge_attempt(sim, state, command);
     }
+    judge_promotion_goes_on(sim, state);
     if (command != NULL && command->kind == COMMAND_RULING) {
         const struct ruling *ruling = &command->ruling.ruling;
         sim_say(sim, "rule", "svc%u: epoch %llu, to region %u, allowance %u, reason %s%s%s",

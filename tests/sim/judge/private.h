@@ -43,7 +43,7 @@ struct eids {
 
 /* What stood in a fence. It may come again when its change was forgotten, or a person deleted it.
  */
-struct effect {
+struct fence_effect {
     uint32_t place; /* a zone, or the replica set */
     char fence[FENCE_SIZE], eid[EID_SIZE];
     bool deletes, may_repeat, forgotten;
@@ -293,7 +293,7 @@ struct judged {
     uint8_t clients[CLIENT_KEPT_MAX][16];
     uint32_t client_count;
     uint64_t answered_index; /* the highest that a person was told of */
-    struct effect effects[EFFECT_MAX];
+    struct fence_effect effects[EFFECT_MAX];
     uint32_t effect_count;
     struct dns_step dns_steps[EFFECT_MAX];
     uint32_t dns_step_count;
@@ -357,6 +357,9 @@ void judge_pace_arrival(struct sim *sim, const struct state *state, uint32_t ser
 void judge_pace_answer(struct sim *sim, const struct state *state, uint32_t service);
 /* After each command, when the books are up to date. */
 void judge_gates_of_pace(struct sim *sim, const struct state *state, uint32_t service);
+/* Whether two cut-overs were fruitless within the last hour. */
+bool judged_were_fruitless(const struct judged *judged, const struct state *state,
+                           uint32_t service);
 /* Whether fruitless cut-overs forbid another one now. */
 bool judged_is_bounded(const struct judged *judged, const struct state *state, uint32_t service);
 bool judged_has_used_moves(const struct judged *judged, const struct state *state,
@@ -398,6 +401,8 @@ void judge_set_decision(struct sim *sim, const struct state *state, uint32_t ser
 void judge_set_switch(struct sim *sim, const struct state *state, uint32_t service);
 /* An ATTEMPT has been applied. */
 void judge_attempt(struct sim *sim, const struct state *state, const struct command *command);
+/* After each command. */
+void judge_promotion_goes_on(struct sim *sim, const struct state *state);
 /* A move has just been opened. */
 void judge_set_opened(struct sim *sim, const struct state *state, uint32_t service);
 /* After each command: a step that may be one of the set's members. */

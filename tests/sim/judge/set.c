@@ -5,9 +5,12 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/pending.h"
 #include "core/policy.h"
 #include "private.h"
 #include "set/set.h"
+
+#define NOT_HELD "a promotion that has begun is not held (35)"
 
 #define SET_PLACE WORLD_ZONE_MAX /* among the chains: behind the zones' */
 /* Between the look that a decision rests on and its place in the log. */
@@ -336,7 +339,25 @@ void judge_attempt(struct sim *sim, const struct state *state, const struct comm
                       execution->phase == EXECUTION_RUNNING && c->attempt == step->attempts + 1;
     if (is_refused && step->kind == STEP_PROMOTE &&
         (step->phase == STEP_INTENDED || step->phase == STEP_ATTEMPTED)) {
-        sim_broken(sim, "a promotion that has begun is not held (35)",
-                   "svc%u: attempt %u is refused", c->service + 1, c->attempt);
+        sim_broken(sim, NOT_HELD, "svc%u: attempt %u is refused", c->service + 1, c->attempt);
+    }
+}
+
+/* Collects the steps of the first service that have work to do, as bits. */
+static void note_pending(void *context, const struct effect *effect) {
+    *(uint64_t *)context |= (uint64_t)(effect->service == 0) << effect->step;
+}
+
+/* Apply refuses no attempt because of a ruling, so a ruling could hold it only in the leader. */
+void judge_promotion_goes_on(struct sim *sim, const struct state *state) {
+    const struct execution *execution = &state->services[0].execution;
+    const struct step *step = execution_find_step(execution, STEP_PROMOTE);
+    if (execution->phase != EXECUTION_RUNNING || step == NULL || step->phase != STEP_INTENDED) {
+        return;
+    }
+    uint64_t pending = 0;
+    state_pending(state, note_pending, &pending);
+    if ((pending >> (step - execution->steps) & 1) == 0) {
+        sim_broken(sim, NOT_HELD, "svc1: the leader has no attempt to make");
     }
 }
