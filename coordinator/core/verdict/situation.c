@@ -50,13 +50,17 @@ struct reading {
 };
 
 /* Returns the rule's current time, which is that of a majority of the nodes' clocks. While no
- * majority agrees, as just after an election, returns the time of the last ruling, so that no
- * deadline passes. The time in the committed state is no substitute, because it jumps when a node
- * with a wrong clock comes or goes. The result is never 0, which means "unused" in a ruling. */
+ * majority agrees, as just after an election, returns the latest time that has surely come: that of
+ * the last ruling, or a later one that both committed time and the leader's clock have reached.
+ * Either of those two alone may be ahead. The result is never 0, which means "unused" in a ruling.
+ */
 static uint64_t read_time_ms(const struct reading *r) {
     struct clocks clocks;
     clocks_read(r->state, r->input, &clocks);
-    uint64_t now_ms = clocks.agree ? clocks.wall_ms : r->s->ruling.time_ms;
+    uint64_t reached_ms =
+        r->state->time_ms < r->input->wall_ms ? r->state->time_ms : r->input->wall_ms;
+    uint64_t sure_ms = reached_ms > r->s->ruling.time_ms ? reached_ms : r->s->ruling.time_ms;
+    uint64_t now_ms = clocks.agree ? clocks.wall_ms : sure_ms;
     return now_ms == 0 ? 1 : now_ms;
 }
 

@@ -113,6 +113,23 @@ TEST(test_a_region_that_answers_keeps_its_lease_while_the_candidate_is_far_behin
     assert_int_equal(group->state->moves[group->state->move_count - 1].cause, REASON_SET_BEHIND);
 }
 
+/* A deadline that counted from the last ruling would be too early by the length of `confirm`. */
+TEST(test_a_new_leader_without_reports_begins_no_wait_in_the_past, PLAY) {
+    struct group *group = play_open(WITH_COPIES);
+    play_failover(group);
+    group_service(group)->ruling.time_ms = group->wall_ms - 30000;
+    assert_int_equal(group_tick(group), CORE_OK);
+    memset(group->input.reports, 0, sizeof group->input.reports);
+    assert_int_equal(read_facts(group)->now_ms, group->state->time_ms);
+
+    /* Neither the leader's clock nor committed time is trusted alone. */
+    group->wall_ms += 3600000;
+    assert_int_equal(read_facts(group)->now_ms, group->state->time_ms);
+    group->state->time_ms += 2 * 3600000;
+    group->wall_ms -= 3600000;
+    assert_int_equal(read_facts(group)->now_ms, group->wall_ms);
+}
+
 TEST(test_a_new_leader_without_reports_holds_nothing_against_the_destination, PLAY) {
     struct group *group = play_open(WITH_SET);
     play_order(group, EXECUTION_SWITCHOVER, WEST);
