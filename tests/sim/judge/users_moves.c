@@ -482,6 +482,10 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
     if (sim->options.of_night) {
         return;
     }
+    const struct run *run = judged_find_run_of_move(state, s);
+    if (run != NULL && run_waits_for_person(run)) {
+        m.move->run_us = 0; /* the person may answer before the next look */
+    }
     note_votes(&m);
     judge_suspicion(&m);
     if (m.execution->decide_index != m.move->index) {

@@ -257,7 +257,10 @@ enum error_code program_query_start(const struct program_request *request, const
                                     struct program_query **ret, struct error *error) {
     struct sim_node *node = sim_current();
     struct sim *sim = node->sim;
-    uint32_t s = state_find_service(node_state(node), request->service);
+    uint32_t s = 0; /* not from the node's state, which may be damaged */
+    while (!text_equal(world_services[s], request->service)) {
+        s++;
+    }
     uint32_t r = world_region_named(argument);
     struct program_query *query = calloc(1, sizeof *query);
     if (query == NULL) {
