@@ -39,7 +39,7 @@ LEFT = {"base": set(), "core": {"base"}, **{module: uses | {"base", "core"} for 
 BUDGET = {
     "aws": 4_080, "base": 2_370, "client": 11_035, "codec": 2_655, "config": 9_180, "core": 15_470,
     "driver": 17_295, "endpoints": 3_050, "executor": 3_690, "explain": 16_550, "handover": 410, "hold": 625,
-    "http": 825, "main": 2_620, "mongo": 2_380, "net": 4_145, "notify": 3_980, "operators": 4_580, "poller": 310,
+    "http": 825, "main": 2_620, "mongo": 2_380, "net": 4_145, "notify": 3_975, "operators": 4_580, "poller": 310,
     "probe": 5_055, "program": 1_580, "replica": 7_565, "setup": 1_210, "watch": 5_970,
 }
 BUDGET_OF_ALL = 126_000  # of coordinator/ and client/
