@@ -6,8 +6,7 @@ GROUP_MUTANTS = {
     "commit-on-minority": Mutant(
         "an entry counts as committed on one node less than a majority",
         ["committed on a majority"],
-        [("tests/sim/meson.build", "  c_args: '-DNOCTUA_NEXT',\n",
-          "  c_args: '-DNOCTUA_NEXT',\n  link_args: '-Wl,--wrap=configurationVoterCount',\n"),
+        [("tests/sim/meson.build", "link_args: '-Wl,", "link_args: '-Wl,--wrap=configurationVoterCount,"),
          ("coordinator/replica/raft_io.c", "static struct replica *of_io(",
           "unsigned __real_configurationVoterCount(const struct raft_configuration *c);\n"
           "unsigned __wrap_configurationVoterCount(const struct raft_configuration *c);\n"
