@@ -7,7 +7,6 @@
 
 #include "base/text.h"
 #include "main/node.h"
-#include "name_servers.h"
 #include "world.h"
 
 #define KEY_MAX 128
@@ -32,8 +31,7 @@ struct received {
     uint32_t senders;  /* bits of the nodes that have sent its beginning since it was last closed */
     uint64_t begun_us; /* when the last beginning arrived; 0: none has */
     uint64_t ended_us; /* when the end of an open incident last arrived; 0: none has */
-    uint64_t spec_index; /* at the judge's last look */
-    uint64_t held_us;    /* when a node last held its alarm, or faults were on */
+    uint64_t held_us;  /* when a node last held its alarm, or faults were on */
 };
 
 struct sim_pages {
@@ -321,15 +319,6 @@ static bool waits_for_reading(struct sim *sim, const struct received *received) 
            (is_silent || execution_is_open(&state->services[s].execution));
 }
 
-/* A new spec makes the leader ask the name servers anew, and silent ones keep it waiting. */
-static bool asks_anew(struct sim *sim, struct received *received) {
-    uint64_t before = received->spec_index;
-    const struct state *state = world_newest_state(sim);
-    received->spec_index = state != NULL ? state->spec_index : before;
-    return received->spec_index != before && received->alarm == ALARM_RECORDS_ELSEWHERE &&
-           name_servers_of(sim) == NAME_SERVERS_SILENT;
-}
-
 /* `move_stopped` may stay open until its move ends (docs/reference/alarms.md). An undo or a
  * redirection belongs to that move. */
 static bool waits_for_move(struct sim *sim, const struct received *received) {
@@ -352,9 +341,8 @@ void pages_judge_ends(struct sim_pages *pages) {
         if (received->is_open && leader != NULL) {
             note_heirs(sim, received, leader);
         }
-        if (asks_anew(sim, received) || !received->is_open || !is_calm ||
-            may_stay_open(sim, received) || waits_for_reading(sim, received) ||
-            waits_for_move(sim, received)) {
+        if (!received->is_open || !is_calm || may_stay_open(sim, received) ||
+            waits_for_reading(sim, received) || waits_for_move(sim, received)) {
             received->held_us = sim->now_us;
         } else if (sim->now_us - received->held_us > ENDS_WITHIN_US) {
             sim_broken(sim, "every alarm ends", "%s is open, and no node has held it for %llu s",

@@ -78,7 +78,7 @@ static uint64_t election_timeout_us(const struct set_member *member) {
 }
 
 bool set_is_too_slow_for_handover(const struct sim_set *set, uint32_t region) {
-    bool is = true;
+    bool is = set->handover.is_busy;
     for (uint32_t i = 0; i < set->member_count; i++) {
         const struct set_member *member = &set->members[i];
         bool is_slow = member->lag_until_us > set_now_us(set) &&

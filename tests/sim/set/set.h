@@ -76,8 +76,8 @@ void set_at_moment(struct sim_set *set);
 void set_plant(struct sim_set *set, enum sim_fault fault, uint64_t until_us);
 /* The members of all other regions begin to lag. */
 void set_lag_outside(struct sim_set *set, uint32_t region);
-/* Whether every member of the region applies writes later than a step-down waits. Even an idle
- * primary writes every 10 s. */
+/* Whether writes go on during a promotion, and every member of the region applies them later than a
+ * step-down waits. */
 bool set_is_too_slow_for_handover(const struct sim_set *set, uint32_t region);
 /* No new fault comes. */
 void set_faults_stop(struct sim_set *set);
