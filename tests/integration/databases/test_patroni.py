@@ -137,6 +137,7 @@ def test_a_rebooted_primary_is_paged_and_keeps_its_rows(group, pair):
 
 
 def test_the_way_back_of_a_primary_that_was_cut_off(group, pair):
+    pair.west.patch({"loop_wait": 20, "ttl": 60})  # Patroni's history shows a promotion only after this time
     for link in pair.east.links:
         link.kill()
     group.world.region(EAST, "refuse")
