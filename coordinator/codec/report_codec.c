@@ -159,6 +159,7 @@ DEFINE_TABLE(mongo_member_table, struct mongo_member, mongo_member,
     ROW_BOOL(struct mongo_member, kept_out),
     ROW_ANY(struct mongo_member, rollback_age_ms),
     ROW_ANY(struct mongo_member, unheard),
+    ROW_ANY(struct mongo_member, recent_lag_ms),
 );
 
 DEFINE_TABLE(mongo_facts_table, struct mongo_facts, mongo_facts,

@@ -6,12 +6,14 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/number.h"
 #include "base/text.h"
 #include "core/mongo_count.h"
 
 #define CODE_NO_REPLICATION 76
 #define CODE_REMOVED 93
 #define CODE_UNINITIATED 94
+#define LAG_KEPT_MS 60000
 
 void replica_set_init(struct replica_set *set, const char *name) {
     memset(set, 0, sizeof *set);
@@ -417,6 +419,21 @@ uint32_t replica_set_primary(const struct replica_set *set, uint64_t since_ms) {
     return found;
 }
 
+/* A member that applies writes in batches is level with the primary now and then, so a single
+ * reading doesn't show its lag. */
+static void measure_lag(struct set_member *member, const struct set_member *primary) {
+    uint64_t lag_ms = elapsed_ms(member->goal_ms, member->optime_ms);
+    if (!member->answers || member->state != MONGO_SECONDARY ||
+        mongo_optime_compare(&member->optime, &member->goal) >= 0) {
+        member->goal = primary->optime;
+        member->goal_ms = primary->optime_ms;
+    } else if (lag_ms >= member->recent_lag_ms ||
+               member->optime_ms > member->lagged_ms + LAG_KEPT_MS) {
+        member->recent_lag_ms = lag_ms;
+        member->lagged_ms = member->optime_ms;
+    }
+}
+
 void replica_set_note_primary(struct replica_set *set, uint32_t primary) {
     const struct set_member *member = &set->members[primary];
     if (set->last_primary != member->config.id || set->last_primary_term != member->term) {
@@ -425,6 +442,9 @@ void replica_set_note_primary(struct replica_set *set, uint32_t primary) {
     set->last_primary = member->config.id;
     set->last_primary_ms = member->answered_ms;
     set->last_primary_term = member->term;
+    for (uint32_t i = 0; i < set->member_count; i++) {
+        measure_lag(&set->members[i], member);
+    }
 }
 
 bool replica_set_has_members(const struct replica_set *set, uint32_t region) {
@@ -480,6 +500,7 @@ static void tell_member(const struct replica_set *set, const struct set_member *
     ret->term = from->term;
     ret->optime = from->optime;
     ret->optime_age_ms = age(now_ms, from->optime_ms);
+    ret->recent_lag_ms = now_ms > from->lagged_ms + LAG_KEPT_MS ? 0 : (uint32_t)from->recent_lag_ms;
     ret->config_version = from->config_version;
     ret->config_term = from->config_term;
     ret->sync_source = from->answers ? id_of_host(set, from->sync_source) : NONE_INDEX;

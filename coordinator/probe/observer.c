@@ -60,10 +60,11 @@ void observer_report_sets(const struct observer *observer, struct report *report
         report->login_faults[s] = level_has(level, FEATURE_REPORTED_CAUSES)
                                       ? probe_mongo_login_fault(observer->sets, s)
                                       : 0;
-        for (uint32_t i = 0;
-             !level_has(level, FEATURE_REPORTED_TROUBLES) && i < report->mongo[s].member_count;
-             i++) {
-            report->mongo[s].members[i].unheard = 0;
+        for (uint32_t i = 0; i < report->mongo[s].member_count; i++) {
+            struct mongo_member *member = &report->mongo[s].members[i];
+            member->unheard = level_has(level, FEATURE_REPORTED_TROUBLES) ? member->unheard : 0;
+            member->recent_lag_ms =
+                level_has(level, FEATURE_RECENT_LAGS) ? member->recent_lag_ms : 0;
         }
         if (!level_has(level, FEATURE_SET_SAFEGUARDS)) {
             report->mongo[s].default_w = 0;

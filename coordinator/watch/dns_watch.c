@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/allocate.h"
+#include "base/buffer.h"
 #include "base/text.h"
 #include "driver/target_of.h"
 #include "driver/zone.h"
@@ -56,6 +57,8 @@ struct watched {
     struct zone_answer_query *asking;
     struct moment moment;
 
+    struct buffer subject; /* see write_subject */
+
     /* `answers` is the last complete result. `gathered` collects the next one, record by record. */
     struct dns_answers answers, gathered;
 
@@ -90,7 +93,7 @@ struct check_round {
 struct dns_watch {
     struct poller poller;
     /* Indexed like the spec's services. An element is NULL if its service hasn't been watched since
-     * the current spec was applied. */
+     * its records or zones last changed. */
     struct watched *services[SERVICE_MAX];
     struct check_round round;
     uint64_t next_check_ms;
@@ -402,13 +405,36 @@ static void read_checks(struct dns_watch *watch, struct watched *due) {
 
 /* --- the watch --- */
 
+/* Writes the parts of the spec that a service's findings are about. */
+static void write_subject(const struct dns_watch *watch, uint32_t service, struct buffer *ret) {
+    const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[service];
+    (void)buffer_append(ret, spec->zones, spec->zone_count * sizeof *spec->zones);
+    (void)buffer_append(ret, spec->records, spec->record_count * sizeof *spec->records);
+}
+
+static bool has_same_subject(const struct watched *watched) {
+    struct buffer now = {0};
+    write_subject(watched->watch, watched->service, &now);
+    bool has = !now.failed && now.size_bytes > 0 && now.size_bytes == watched->subject.size_bytes &&
+               memcmp(now.data, watched->subject.data, now.size_bytes) == 0;
+    buffer_finish(&now);
+    return has;
+}
+
+/* After a new spec, unchanged records are read again, but keep their findings until then. */
 static void forget_findings(struct poller *poller) {
     struct dns_watch *watch = (struct dns_watch *)poller;
+    bool has_new_spec = poller->leads && !poller_has_current_spec(poller);
     watch->round.watched = NULL;
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
-        if (watch->services[s] != NULL) {
-            stop_asking(watch->services[s]);
-            free(watch->services[s]);
+        struct watched *watched = watch->services[s];
+        if (watched != NULL && has_new_spec && s < poller_state(poller)->spec.service_count &&
+            has_same_subject(watched)) {
+            watched->answers_due_ms = watched->checks_due_ms = 0;
+        } else if (watched != NULL) {
+            stop_asking(watched);
+            buffer_finish(&watched->subject);
+            free(watched);
             watch->services[s] = NULL;
         }
     }
@@ -421,6 +447,7 @@ static struct watched *watch_service(struct dns_watch *watch, uint32_t service) 
         watched->service = service;
         watched->answers.result = ANSWERS_NOT_YET;
         watch->services[service] = watched;
+        write_subject(watch, service, &watched->subject);
     }
     return watch->services[service];
 }

@@ -234,8 +234,11 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
 
 bool outage_is_declined(const struct facts *facts, const struct outage *outage) {
     const struct service *s = &facts->state->services[outage->service];
-    bool is_answered = (s->suspect.open && s->suspect.rejected) ||
-                       state_has_persons_veto_after(facts->state, s->name, outage->since_index);
+    /* Without a quorum, a veto outlasts its time, but the silence must not. */
+    uint64_t now_ms = facts_lacks_quorum(facts) ? facts->wall_ms : 0;
+    bool is_answered =
+        (s->suspect.open && s->suspect.rejected) ||
+        state_has_persons_veto_after(facts->state, s->name, outage->since_index, now_ms);
     /* No answer about a move makes up for a database that takes no writes. */
     return is_answered &&
            !(outage->stage == OUTAGE_BLOCKED && set_has_lost_majority(facts, outage->service));

@@ -346,7 +346,7 @@ json_t *document_ready(const struct facts *facts, const struct move_preview *pre
 bool document_should_be_ready(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    bool held = state_has_persons_veto_after(state, s->name, 0) ||
+    bool held = state_has_persons_veto_after(state, s->name, 0, 0) ||
                 state_override(state, OVERRIDE_PAUSE, s->name, NULL) != NULL;
     return !held && service_is_managed(s) && state->spec.services[service].mode != MODE_OBSERVE &&
            !s->suspect.open && !execution_is_moving(&s->execution);

@@ -159,19 +159,25 @@ static void add_default_concern(struct ready *ready, const struct mongo_facts *s
 }
 
 /* A primary that is asked to step down waits only a limited time for its successor to catch up.
- * Warns if the member that the move would promote lags by more than that time. The gate
- * `replication_lag` may not catch this, because its limit can be higher. */
+ * Warns if the member that the move would promote lags by more than that time, or has done so
+ * within the last minute. The gate `replication_lag` may not catch this, because its limit can be
+ * higher. */
 static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
                     const struct mongo_view *view) {
     struct mongo_verdict verdict;
-    uint32_t hold_s = mongo_hold_s(&view->facts);
+    uint64_t hold_ms = UINT64_C(1000) * mongo_hold_s(&view->facts);
     mongo_judge(mongo, view, ready->rehearsal->to, &verdict);
-    if (verdict.member != NONE_INDEX && verdict.lag_ms != UINT64_MAX &&
-        verdict.lag_ms > UINT64_C(1000) * hold_s) {
-        ready_warn(ready, "mongo lag", DURATION_OF(UINT64_C(1000) * hold_s),
-                   "%s lags by %s, so a primary that takes writes doesn't step down "
+    if (verdict.member == NONE_INDEX || verdict.lag_ms == UINT64_MAX) {
+        return;
+    }
+    const struct mongo_member *member = &view->facts.members[verdict.member];
+    bool lags = verdict.lag_ms > hold_ms;
+    if (lags || member->recent_lag_ms > hold_ms) {
+        ready_warn(ready, "mongo lag", DURATION_OF(hold_ms),
+                   "%s %s by %s, so a primary that takes writes doesn't step down "
                    "for it, and the move would wait",
-                   view->facts.members[verdict.member].host, DURATION_OF(verdict.lag_ms));
+                   member->host, lags ? "lags" : "has lagged",
+                   DURATION_OF(lags ? verdict.lag_ms : member->recent_lag_ms));
     }
 }
 

@@ -8,7 +8,6 @@
 #include "explain/past.h"
 #include "explain/report.h"
 #include "core/debts.h"
-#include "core/errors.h"
 #include "core/pending.h"
 #include "last_failure_look.h"
 #include "machine/parts.h"
@@ -25,8 +24,6 @@
 /* A suspicion, a TICK and a decision are reported within a second and written to slow disks. */
 #define DECIDE_SLACK_MS 10000
 #define SWITCH_SLACK_MS 10000
-/* A region that had errors may only look dead, so its failover waits this long for the copies. */
-#define MAY_LOOK_DEAD_US (30 * SIM_SECOND)
 #define DEBT_MS 10000 /* a burn, in sync */
 /* Time-outs of elections are 10 s, and whoever was promoted has to be so again where the set
  * elects another. */
@@ -97,18 +94,12 @@ static uint64_t decide_within_us(struct sim *sim, uint32_t s) {
     return (fall_ms + window_ms + last_ms + DECIDE_SLACK_MS) * SIM_MS;
 }
 
-static uint64_t switch_within_us(struct sim *sim, uint32_t s, const struct standing *before) {
+static uint64_t switch_within_us(const struct sim *sim, uint32_t s, const struct standing *before) {
     uint64_t lease_ms = before->longest_lease_ms * 101 / 100;
     uint64_t set_ms = s == 0 && sim->set != NULL ? SET_SLACK_MS : 0;
     uint64_t debts_ms = before->debt_count * (uint64_t)DEBT_MS;
-    uint64_t capacity_us = sim->last_failure.capacity_us;
-    const struct state *state = world_newest_state(sim);
-    if (capacity_us != 0 && capacity_us < MAY_LOOK_DEAD_US && state != NULL &&
-        errors_are_seen(state, s, before->active)) {
-        capacity_us = MAY_LOOK_DEAD_US;
-    }
-    return (lease_ms + debts_ms + set_ms + SWITCH_SLACK_MS) * SIM_MS + capacity_us +
-           runbooks_hold_switch_us(sim->runbooks);
+    return (lease_ms + debts_ms + set_ms + SWITCH_SLACK_MS) * SIM_MS +
+           sim->last_failure.capacity_us + runbooks_hold_switch_us(sim->runbooks);
 }
 
 /* What is still awaited of a service. */

@@ -17,7 +17,6 @@
 #define PATIENCE_MS 60000
 #define DECISION_MS 5000 /* from the end of `confirm` to the decision and its page */
 #define NO_PROGRESS_US (63 * SIM_SECOND) /* a minute, and the next look at the alarms */
-#define DOWN_WAITS_US (33 * SIM_SECOND)  /* 30 s, and the next look at the alarms */
 #define SHOWN_LATELY_US (6 * SIM_SECOND)
 
 uint64_t judge_outage_within_us(struct sim *sim, uint32_t service) {
@@ -113,11 +112,7 @@ static bool was_paged(const struct sim *sim, const struct state *state, uint32_t
     const char *name = state->services[s].name;
     if (judge_users_is_declined(sim, state, s)) {
         uint64_t enough = CALLS_FOR_HELP | ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_ERRORS);
-        char words[64];
-        (void)snprintf(words, sizeof words, "Users are in %s, which is down",
-                       world_regions[sim->outages[s].region]);
-        return (pages_about(sim->pages, name, sim->users.services[s].well_us) & enough) != 0 ||
-               pages_mention(sim->pages, name, words);
+        return (pages_about(sim->pages, name, sim->users.services[s].well_us) & enough) != 0;
     }
     /* The outage began after the look before, and a quick check pages before the next look. */
     uint64_t since_us = sim->outages[s].since_us - LOOK_EVERY_US;
@@ -198,13 +193,6 @@ static void judge_outage(struct sim *sim, const struct state *state, uint32_t s)
     }
     if (is_paged || sim->now_us + SHOWN_LATELY_US >= due_us) {
         sim_at_node(witness, sim->now_us, on_status, outage, false);
-    }
-    /* When a veto or rejection ends, the wait for the alarm `down` begins anew. */
-    if (is_paged && judge_users_is_declined(sim, state, s)) {
-        outage->declined_us = sim->now_us;
-    }
-    if (!is_paged && outage->declined_us != 0 && due_us < outage->declined_us + DOWN_WAITS_US) {
-        due_us = outage->declined_us + DOWN_WAITS_US;
     }
     if (sim->now_us >= due_us && !(is_paged && is_shown(sim, outage))) {
         sim_broken(

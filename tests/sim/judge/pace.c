@@ -76,10 +76,6 @@ static bool were_fruitless(const struct judged_pace *pace, const struct state *s
     return pace->fruitless_ms[1] != 0 && state->time_ms < pace->fruitless_ms[1] + FRUITLESS_MS;
 }
 
-bool judged_were_fruitless(const struct judged *judged, const struct state *state, uint32_t s) {
-    return were_fruitless(&judged->services[s].pace, state);
-}
-
 /* The bound yields if the users' region has since been dead for four times `confirm`. An open
  * suspicion shows since when it has been failing. */
 bool judged_is_bounded(const struct judged *judged, const struct state *state, uint32_t s) {

@@ -52,9 +52,8 @@ struct sim_outage {
     uint64_t seen_in_life[SIM_NODE_MAX]; /* of that node */
     uint64_t known_steps[SIM_NODE_MAX],
         learnt_us[SIM_NODE_MAX]; /* the digest, as each node has it */
-    uint64_t declined_us; /* when a person's decision last excused the lack of a call for help */
-    uint64_t shown_us;    /* when `status` last said all that it must */
-    char status[512];     /* its last summary */
+    uint64_t shown_us;           /* when `status` last said all that it must */
+    char status[512];            /* its last summary */
 };
 
 /* Judges from now on. */

@@ -357,9 +357,6 @@ void judge_pace_arrival(struct sim *sim, const struct state *state, uint32_t ser
 void judge_pace_answer(struct sim *sim, const struct state *state, uint32_t service);
 /* After each command, when the books are up to date. */
 void judge_gates_of_pace(struct sim *sim, const struct state *state, uint32_t service);
-/* Whether two cut-overs were fruitless within the last hour. */
-bool judged_were_fruitless(const struct judged *judged, const struct state *state,
-                           uint32_t service);
 /* Whether fruitless cut-overs forbid another one now. */
 bool judged_is_bounded(const struct judged *judged, const struct state *state, uint32_t service);
 bool judged_has_used_moves(const struct judged *judged, const struct state *state,

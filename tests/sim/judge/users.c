@@ -263,13 +263,11 @@ static bool has_lost_records(const struct execution *execution) {
     return !has_zones;
 }
 
-/* A failover gets as far as its switch without Route 53, except after two fruitless cut-overs. */
+/* A failover gets as far as its switch without Route 53. */
 static bool awaits_provider(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     bool needs_it = look->region != look->service->active ||
-                    (execution_is_open(execution)
-                         ? execution->kind != EXECUTION_FAILOVER
-                         : judged_were_fruitless(look->sim->judged, look->state, look->s));
+                    (execution_is_open(execution) && execution->kind != EXECUTION_FAILOVER);
     return needs_it && look->sim->truth.provider_failed_us == look->sim->now_us;
 }
 

@@ -321,15 +321,15 @@ TEST(test_only_a_later_veto_by_a_person_counts_as_an_answer, RUNS) {
     struct group *group = *state;
     struct run *run = start_scaling(group);
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
-    assert_false(state_has_persons_veto_after(group->state, "nocturnal", 0));
+    assert_false(state_has_persons_veto_after(group->state, "nocturnal", 0, 0));
     assert_int_equal(group_override(group, OVERRIDE_VETO, "", 0), CORE_OK);
     uint64_t index = group->index;
-    assert_true(state_has_persons_veto_after(group->state, "nocturnal", index - 1));
-    assert_false(state_has_persons_veto_after(group->state, "nocturnal", index));
+    assert_true(state_has_persons_veto_after(group->state, "nocturnal", index - 1, 0));
+    assert_false(state_has_persons_veto_after(group->state, "nocturnal", index, 0));
     run->number = index; /* a run's veto has the index of the entry that began the run */
-    assert_false(state_has_persons_veto_after(group->state, "nocturnal", 0));
+    assert_false(state_has_persons_veto_after(group->state, "nocturnal", 0, 0));
     run->phase = RUN_DONE;
-    assert_true(state_has_persons_veto_after(group->state, "nocturnal", 0));
+    assert_true(state_has_persons_veto_after(group->state, "nocturnal", 0, 0));
 }
 
 TEST(test_all_places_are_open, RUNS) {

@@ -220,6 +220,20 @@ TEST(test_a_veto_of_tonight_is_told_once, SHOWN) {
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_BLOCKED));
 }
 
+/* Only a log entry ends a veto, but the person has asked for no longer a silence. */
+TEST(test_without_a_quorum_a_veto_silences_only_for_its_time, SHOWN) {
+    struct facts facts;
+    let_east_die(5000);
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 60000), CORE_OK);
+    pass_seconds(WITHOUT_EAST, east_down, 10);
+    scene_facts(&group, EU, &facts);
+    facts.leads = false;
+    facts.leader_id = 0;
+    assert_int_equal(heard_of(&facts).told_once, ALARM_BIT(ALARM_DOWN));
+    facts.wall_ms += 60000;
+    assert_int_equal(heard_of(&facts).told_once, 0);
+}
+
 /* A run with `moves: hold` sets a veto, but nobody has decided about the outage. */
 TEST(test_the_veto_of_a_run_silences_nothing, SHOWN) {
     let_east_die(5000);

@@ -93,6 +93,33 @@ TEST(test_a_member_that_was_just_added_has_no_vote) {
     assert_string_equal(voters(), "psanz");
 }
 
+/* One round of questions. The positions are in seconds. Returns the recent lag of s. */
+static uint32_t lag_after_round(uint32_t now_s, uint32_t primary_s, uint32_t secondary_s) {
+    struct mongo_facts facts;
+    set.members[0].optime.seconds = primary_s;
+    set.members[1].optime.seconds = secondary_s;
+    set.members[0].optime_ms = set.members[1].optime_ms = 1000 * now_s;
+    replica_set_note_primary(&set, 0);
+    replica_set_facts(&set, 1000 * now_s, &facts);
+    return facts.members[1].recent_lag_ms;
+}
+
+TEST(test_the_longest_lag_is_kept_for_a_minute) {
+    tell("'z:1'", 5, 2);
+    set.members[1].answers = true;
+    set.members[1].state = MONGO_SECONDARY;
+    assert_int_equal(lag_after_round(10, 10, 10), 0);
+    /* An idle primary writes every 10 s, and the member was asked a moment too early. */
+    assert_int_equal(lag_after_round(20, 20, 10), 0);
+    assert_int_equal(lag_after_round(22, 22, 20), 0);
+    assert_int_equal(lag_after_round(34, 34, 20), 12000);
+    assert_int_equal(lag_after_round(36, 36, 35), 12000);
+    assert_int_equal(lag_after_round(38, 38, 35), 12000);
+    assert_int_equal(lag_after_round(96, 96, 96), 0);
+    set.members[1].answers = false;
+    assert_int_equal(lag_after_round(120, 120, 90), 0);
+}
+
 TEST(test_members_without_users) {
     static const struct {
         const char *host, *hello;

@@ -198,6 +198,7 @@ TEST(a_vetoed_outage_that_was_paged_pages_no_more, set_up, tear_down) {
     pass(2000);
     cause->alarm = ALARM_DOWN;
     cause->told_once = true;
+    cause->page_after_ms = 30000; /* counts from the outage's beginning, not from the veto's end */
     pass(600000);
     assert_got("+suspect/shop -suspect/shop ");
     cause->told_once = false; /* the veto has run out */
@@ -210,6 +211,15 @@ TEST(a_vetoed_outage_that_was_not_paged_pages_once, set_up, tear_down) {
     add(ALARM_DOWN, "shop")->told_once = true;
     pass(600000);
     assert_got("+down/shop ");
+}
+
+TEST(a_page_about_another_region_silences_nothing, set_up, tear_down) {
+    pass(60000);
+    add(ALARM_MOVE_TURNED, "shop")->region = "us-west-2";
+    pass(2000);
+    add(ALARM_DOWN, "shop")->told_once = true;
+    pass(2000);
+    assert_got("+move_turned/shop +down/shop ");
 }
 
 static struct incident_cause *add_vetoed_outage_with_errors(void) {

@@ -1,6 +1,7 @@
 /* When the leader asks the name servers about each service. The test plays the name server. */
 #include "watch/dns_watch.h"
 
+#include "base/text.h"
 #include "driver/zone.h"
 #include "executor_test.h"
 #include "driver/name_query.h"
@@ -227,5 +228,18 @@ TEST(test_silence_does_not_acquit_a_stale_secondary) {
         scene_pass_ms(&own.scene, rounds[i].after_ms);
         assert_int_equal(play_round(rounds[i].answers, 10000).result, rounds[i].result);
     }
+    close_own_zone();
+}
+
+TEST(test_a_new_spec_keeps_the_findings_about_unchanged_records) {
+    const struct name_values *const stale[] = {&east, &west}, *const silent[] = {&east, NULL};
+    open_own_zone(2);
+    struct state *now = own.scene.group.state;
+    assert_int_equal(play_round(stale, 10000).result, ANSWERS_ELSEWHERE);
+    now->spec_index++;
+    assert_int_equal(play_round(silent, 0).result, ANSWERS_ELSEWHERE);
+    now->spec_index++;
+    assert_true(TEXT_COPY(now->spec.services[0].records[0].name, "other.example.com"));
+    assert_int_equal(play_round(silent, 0).result, ANSWERS_RIGHT);
     close_own_zone();
 }

@@ -575,8 +575,9 @@ const struct override *state_override(const struct state *state, enum override_k
  * writable. */
 bool override_is_of_run(const struct state *state, const struct override *held);
 /* Whether a person's veto is in force for the service, and was given after the entry with this log
- * index. */
-bool state_has_persons_veto_after(const struct state *state, const char *service, uint64_t index);
+ * index. A veto whose time is over at `now_ms` doesn't count. */
+bool state_has_persons_veto_after(const struct state *state, const char *service, uint64_t index,
+                                  uint64_t now_ms);
 /* Whether `held` is of that kind, is in force, and covers the service and the region. */
 bool override_applies(const struct state *state, const struct override *held,
                       enum override_kind kind, const char *service, const char *region);

@@ -24,7 +24,10 @@ struct set_member {
     /* The following come from the member itself or from what other members say of it, whichever is
      * newer. */
     struct mongo_optime optime;
-    uint64_t optime_ms; /* 0: never */
+    uint64_t optime_ms;       /* 0: never */
+    struct mongo_optime goal; /* a position that the primary had at `goal_ms` */
+    uint64_t goal_ms;
+    uint64_t recent_lag_ms, lagged_ms; /* as in struct mongo_member, and when it was measured */
     uint64_t config_version, config_term, config_ms;
     /* The state that another member last reported for this member, and the reporting member's own
      * term. Used if this member answers nothing but hello. */
@@ -98,7 +101,7 @@ struct set_member *replica_set_find(struct replica_set *set, const char *host);
 uint32_t replica_set_primary(const struct replica_set *set, uint64_t since_ms);
 
 /* Remembers the member with the index `primary` as the last primary. If the member or its term has
- * changed, the rate of writes becomes unknown. */
+ * changed, the rate of writes becomes unknown. Also measures the secondaries' lag. */
 void replica_set_note_primary(struct replica_set *set, uint32_t primary);
 
 /* Returns whether any member, electable or not, is tagged with the region. */
