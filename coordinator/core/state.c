@@ -90,15 +90,14 @@ bool override_is_of_run(const struct state *state, const struct override *held) 
 
 bool state_has_persons_veto_after(const struct state *state, const char *service, uint64_t index,
                                   uint64_t now_ms) {
-    bool has = false;
     for (uint32_t i = 0; i < state->override_count; i++) {
         const struct override *held = &state->overrides[i];
-        has =
-            has ||
-            (held->index > index && override_applies(state, held, OVERRIDE_VETO, service, NULL) &&
-             !override_is_of_run(state, held) && (held->until_ms == 0 || held->until_ms > now_ms));
+        if (held->index > index && override_applies(state, held, OVERRIDE_VETO, service, NULL) &&
+            !override_is_of_run(state, held) && (held->until_ms == 0 || held->until_ms > now_ms)) {
+            return true;
+        }
     }
-    return has;
+    return false;
 }
 
 static const char *execution_broken_invariant(const struct state *state,

@@ -421,14 +421,14 @@ uint32_t replica_set_primary(const struct replica_set *set, uint64_t since_ms) {
 
 /* A member that applies writes in batches is level with the primary now and then, so a single
  * reading doesn't show its lag. */
-static void measure_lag(struct set_member *member, const struct set_member *primary) {
+static void measure_lag(struct set_member *member, const struct set_member *primary,
+                        bool is_new_primary, uint32_t hold_s) {
     uint64_t lag_ms = elapsed_ms(member->goal_ms, member->optime_ms);
-    if (!member->answers || member->state != MONGO_SECONDARY ||
+    if (is_new_primary || !member->answers || member->state != MONGO_SECONDARY ||
         mongo_optime_compare(&member->optime, &member->goal) >= 0) {
         member->goal = primary->optime;
         member->goal_ms = primary->optime_ms;
-    } else if (lag_ms >= member->recent_lag_ms ||
-               member->optime_ms > member->lagged_ms + LAG_KEPT_MS) {
+    } else if (lag_ms > UINT64_C(1000) * hold_s) {
         member->recent_lag_ms = lag_ms;
         member->lagged_ms = member->optime_ms;
     }
@@ -436,14 +436,14 @@ static void measure_lag(struct set_member *member, const struct set_member *prim
 
 void replica_set_note_primary(struct replica_set *set, uint32_t primary) {
     const struct set_member *member = &set->members[primary];
-    if (set->last_primary != member->config.id || set->last_primary_term != member->term) {
-        set->write_rate_milli = MONGO_RATE_UNKNOWN;
-    }
+    const struct mongo_facts timeouts = {.election_timeout_ms = set->config.election_timeout_ms};
+    bool is_new = set->last_primary != member->config.id || set->last_primary_term != member->term;
+    set->write_rate_milli = is_new ? MONGO_RATE_UNKNOWN : set->write_rate_milli;
     set->last_primary = member->config.id;
     set->last_primary_ms = member->answered_ms;
     set->last_primary_term = member->term;
     for (uint32_t i = 0; i < set->member_count; i++) {
-        measure_lag(&set->members[i], member);
+        measure_lag(&set->members[i], member, is_new, mongo_hold_s(&timeouts));
     }
 }
 

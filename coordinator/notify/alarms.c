@@ -101,6 +101,7 @@ static void note_concern(void *context, const struct concern *concern) {
         .is_crowded = of_region && is_crowded(state, concern->region),
         .page_after_ms = concern->page_after_ms,
         .told_once = concern->told_once,
+        .is_vetoed = concern->is_vetoed,
         .news = concern->news,
         .announces = concern->announces,
         .moves_wall_ms = concern->moves_wall_ms,

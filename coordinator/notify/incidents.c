@@ -29,13 +29,14 @@ enum watch_phase {
     WATCH_GROUPED, /* is a part of its region's incident */
 };
 
-/* A service's outage in one region as a whole, which may raise several alarms in turn. */
+/* A service's outage as a whole, which may raise several alarms one after the other. */
 struct outage_memory {
     LIST_ENTRY(outage_memory) link;
-    char service[NAME_SIZE], region[NAME_SIZE];
+    char service[NAME_SIZE];
     uint64_t since_ms, noted_ms; /* when a cause was noted for the first and for the last time */
-    uint64_t declined_ms;        /* when a cause last said that a person has vetoed or rejected */
-    bool was_paged;              /* whether any alarm has paged for this outage */
+    /* When a cause last said that a person has vetoed or rejected, and last did so under a veto. */
+    uint64_t declined_ms, vetoed_ms;
+    bool was_paged; /* whether any alarm has paged for this outage */
 };
 
 /* What a page says will happen next, and what it tells the reader to type. */
@@ -127,11 +128,10 @@ static struct watch *note_watch(struct incidents *incidents, enum alarm alarm, c
     return watch;
 }
 
-static struct outage_memory *find_outage(const struct incidents *incidents, const char *service,
-                                         const char *region) {
+static struct outage_memory *find_outage(const struct incidents *incidents, const char *service) {
     struct outage_memory *outage;
     LIST_FOREACH(outage, &incidents->outages, link) {
-        if (text_equal(outage->service, service) && text_equal(outage->region, region)) {
+        if (text_equal(outage->service, service)) {
             break;
         }
     }
@@ -149,16 +149,16 @@ static bool is_page_owed(const struct incidents *incidents, const struct inciden
 /* Records that the cause's service is in an outage now. */
 static struct outage_memory *note_outage(struct incidents *incidents,
                                          const struct incident_cause *cause, uint64_t now_ms) {
-    struct outage_memory *outage = find_outage(incidents, cause->service, cause->region);
+    struct outage_memory *outage = find_outage(incidents, cause->service);
     if (outage == NULL) {
         outage = allocate_zeroed(sizeof *outage);
         (void)TEXT_COPY(outage->service, cause->service);
-        (void)TEXT_COPY(outage->region, cause->region);
         outage->since_ms = now_ms;
         LIST_INSERT_HEAD(&incidents->outages, outage, link);
     }
     outage->noted_ms = now_ms;
     outage->declined_ms = cause->told_once ? now_ms : outage->declined_ms;
+    outage->vetoed_ms = cause->told_once && cause->is_vetoed ? now_ms : outage->vetoed_ms;
     /* If a person has already decided about an outage that a new process sees for the first time,
      * the outage is older than the process. An earlier process has then paged it, unless that
      * process has left the page owed. */
@@ -235,17 +235,19 @@ static void note_change(struct watch *watch, const struct incident_cause *cause,
 
 void incidents_note(struct incidents *incidents, const struct incident_cause *cause,
                     uint64_t now_ms) {
-    const struct outage_memory *outage =
-        cause->region[0] == '\0' ? NULL : note_outage(incidents, cause, now_ms);
-    if (outage != NULL && is_silenced(incidents, outage, cause)) {
-        return;
+    uint64_t since_ms = now_ms;
+    if (cause->region[0] != '\0') {
+        const struct outage_memory *outage = note_outage(incidents, cause, now_ms);
+        if (is_silenced(incidents, outage, cause)) {
+            return;
+        }
+        /* The outage has outlasted a veto, and no move is coming. A rejection doesn't count here,
+         * because it also ends when the region begins to recover. */
+        bool resumes = cause->alarm == ALARM_DOWN && !cause->is_vetoed && !cause->is_hidden &&
+                       now_ms < outage->vetoed_ms + INCIDENTS_GONE_MS;
+        since_ms = resumes ? outage->since_ms : now_ms;
     }
-    /* The outage has gone on while a person's answer silenced its alarm, and no move is coming. */
-    bool resumes = outage != NULL && cause->alarm == ALARM_DOWN && !cause->told_once &&
-                   !cause->is_hidden && outage->declined_ms != 0 &&
-                   now_ms - outage->declined_ms < INCIDENTS_GONE_MS;
-    struct watch *watch =
-        note_watch(incidents, cause->alarm, cause->service, resumes ? outage->since_ms : now_ms);
+    struct watch *watch = note_watch(incidents, cause->alarm, cause->service, since_ms);
     watch->told_once = cause->told_once;
     note_change(watch, cause, now_ms);
     if (watch->is_due) {
@@ -489,8 +491,11 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
         pager_begin_again(incidents->pager, &watch->key, watch->line, NULL);
         watch->has_news = false;
     }
-    struct outage_memory *outage = find_outage(incidents, watch->key.subject, watch->region);
-    if (outage != NULL && watch->phase != WATCH_WAITS) {
+    struct outage_memory *outage = watch->phase == WATCH_WAITS || watch->region[0] == '\0'
+                                       ? NULL
+                                       : find_outage(incidents, watch->key.subject);
+    /* `move_turned` lasts beyond its move, so it may be about an earlier outage. */
+    if (outage != NULL && watch->key.alarm != ALARM_MOVE_TURNED) {
         outage->was_paged = true;
     }
 }
@@ -521,14 +526,11 @@ static void end_if_over(void *context, const struct incident *incident) {
     if (!incident->holds || has_cause(ending->incidents, &incident->key)) {
         return;
     }
-    bool is_gone = pager_note_gone(ending->incidents->pager, &incident->key, ending->now_ms) >=
-                   INCIDENTS_GONE_MS;
     /* After a person's answer, there is no doubt that the cause is gone. */
-    const struct outage_memory *outage;
-    LIST_FOREACH(outage, &ending->incidents->outages, link) {
-        is_gone = is_gone || (text_equal(outage->service, incident->key.subject) &&
-                              outage->declined_ms == ending->now_ms);
-    }
+    const struct outage_memory *outage = find_outage(ending->incidents, incident->key.subject);
+    bool is_gone = pager_note_gone(ending->incidents->pager, &incident->key, ending->now_ms) >=
+                       INCIDENTS_GONE_MS ||
+                   (outage != NULL && outage->declined_ms == ending->now_ms);
     if (is_gone && ending->is_over(ending->context, &incident->key)) {
         pager_end(ending->incidents->pager, &incident->key);
     }

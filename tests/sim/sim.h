@@ -202,7 +202,8 @@ void sim_count(struct sim *sim, enum sim_fault fault);
     X(LONG_LEASE, "long-lease")                                                                    \
     X(STUCK_RECORDS, "stuck-records")                                                              \
     X(DAMAGED_STATES, "damaged-states")                                                            \
-    X(LAGGARDS, "laggards")
+    X(LAGGARDS, "laggards")                                                                        \
+    X(EDITED_RECORDS, "edited-records")
 
 enum sim_staging {
 #define X(name, text) STAGING_##name,

@@ -94,6 +94,7 @@ static void copy_member_observation(struct mongo_member *to, const struct mongo_
     to->delay_s = configured.delay_s;
     to->kept_out = configured.kept_out;
     to->rollback_age_ms = configured.rollback_age_ms;
+    to->recent_lag_ms = configured.recent_lag_ms;
     to->age_ms = add_to_age(from->age_ms, late_ms);
     to->optime_age_ms = add_to_age(from->optime_age_ms, late_ms);
 }
@@ -127,6 +128,8 @@ static void merge_set_facts(struct mongo_facts *into, const struct mongo_facts *
             continue;
         }
         merge_rollback_age(&into->members[i], other, late_ms);
+        uint32_t *lag_ms = &into->members[i].recent_lag_ms;
+        *lag_ms = other->recent_lag_ms > *lag_ms ? other->recent_lag_ms : *lag_ms;
         if (is_newer_observation(other, late_ms, &into->members[i])) {
             copy_member_observation(&into->members[i], other, late_ms);
         }

@@ -294,6 +294,7 @@ bool concern_down(const struct facts *facts, uint32_t service, struct concern *c
         return false;
     }
     concern->told_once = outage_is_declined(facts, &outage);
+    concern->is_vetoed = outage_has_veto_after(facts, service, 0);
     concern->hidden = !concern->told_once && outage.stage != OUTAGE_UNDECIDED;
     if (concern->hidden && (outage.stage != OUTAGE_CONFIRMING || outage.down_nodes == 0)) {
         return false;

@@ -8,6 +8,7 @@
 #include <limits.h>
 
 #include "base/advice.h"
+#include "base/number.h"
 #include "base/text.h"
 #include "core/pending.h"
 #include "core/early_raise.h"
@@ -25,6 +26,9 @@
 #include "explain/waiting_steps.h"
 #include "explain/words.h"
 #include "explain/dns.h"
+
+/* A working leader ends a veto within this time after the veto has run out. */
+#define VETO_END_MS 2000
 
 /* If this node's opinion is still uncommitted after this long, the node treats the committed votes
  * as out of date. A working leader commits an opinion within a second or two. */
@@ -232,13 +236,15 @@ bool outage_judge(const struct facts *facts, uint32_t service, struct outage *re
     return true;
 }
 
+bool outage_has_veto_after(const struct facts *facts, uint32_t service, uint64_t index) {
+    return state_has_persons_veto_after(facts->state, facts->state->services[service].name, index,
+                                        elapsed_ms(VETO_END_MS, facts->wall_ms));
+}
+
 bool outage_is_declined(const struct facts *facts, const struct outage *outage) {
     const struct service *s = &facts->state->services[outage->service];
-    /* Without a quorum, a veto outlasts its time, but the silence must not. */
-    uint64_t now_ms = facts_lacks_quorum(facts) ? facts->wall_ms : 0;
-    bool is_answered =
-        (s->suspect.open && s->suspect.rejected) ||
-        state_has_persons_veto_after(facts->state, s->name, outage->since_index, now_ms);
+    bool is_answered = (s->suspect.open && s->suspect.rejected) ||
+                       outage_has_veto_after(facts, outage->service, outage->since_index);
     /* No answer about a move makes up for a database that takes no writes. */
     return is_answered &&
            !(outage->stage == OUTAGE_BLOCKED && set_has_lost_majority(facts, outage->service));

@@ -171,13 +171,12 @@ static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
         return;
     }
     const struct mongo_member *member = &view->facts.members[verdict.member];
-    bool lags = verdict.lag_ms > hold_ms;
-    if (lags || member->recent_lag_ms > hold_ms) {
+    uint64_t lag_ms = verdict.lag_ms > hold_ms ? verdict.lag_ms : member->recent_lag_ms;
+    if (lag_ms > hold_ms) {
         ready_warn(ready, "mongo lag", DURATION_OF(hold_ms),
-                   "%s %s by %s, so a primary that takes writes doesn't step down "
-                   "for it, and the move would wait",
-                   member->host, lags ? "lags" : "has lagged",
-                   DURATION_OF(lags ? verdict.lag_ms : member->recent_lag_ms));
+                   "%s has lagged by %s within the last minute. At such a lag, a primary that "
+                   "takes writes doesn't step down for it, and the move would wait",
+                   member->host, DURATION_OF(lag_ms));
     }
 }
 

@@ -127,6 +127,7 @@ DEAD_DESTINATION = {
         "while the destination is down, `dns` takes records away from a region to which somebody has pointed them",
         [SENT],
         [("coordinator/executor/attempt.c", "!move_keeps_users_in(state, service, region)", "true")],
+        options=("--staged", "edited-records", "--with", "third-region"),
     ),
     "records-pass-debts": Mutant(
         "the records of a failover don't wait for debts at zones",
@@ -209,7 +210,7 @@ MEMORY = {
         "the time-out of `before_switch` runs during a pause",
         [TIMED],
         [(RUNBOOK, "            run->timed_wall_ms = now_ms > used_ms ? now_ms - used_ms : 0;\n", "")],
-        options=("--with", "setbacks,before-switch,lease,third-region"),
+        options=("--staged", "decisions", "--with", "before-switch"),
     ),
 }
 

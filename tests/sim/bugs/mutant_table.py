@@ -214,7 +214,7 @@ MUTANTS |= {
         "a probe that failed before the election, or while its node was silent, is evidence",
         ["verdict (5)"],
         [("coordinator/probe/opinions.c", "opinion->last_start_index >= observer->rejoined_index &&", "")],
-        options=("--wild",),
+        options=("--staged", "decisions", "--with", "paces"),
     ),
     "failure-from-own-outage": Mutant(
         "a probe that failed while its node didn't reach its control hosts is evidence afterwards",

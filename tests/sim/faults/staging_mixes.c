@@ -49,6 +49,7 @@ static const struct mix {
     [STAGING_LONG_LEASE] = {0, {{SIM_REGION_DOWN, 30000}}},
     [STAGING_STUCK_RECORDS] = {WISH(RELEASE_STEP) | WISH(REPAIR),
                                {{SIM_REGION_DOWN, 15000}, {SIM_TRANSFER, 30000}}},
+    [STAGING_EDITED_RECORDS] = {0, {{SIM_REGION_DOWN, 30000}}},
     [STAGING_DAMAGED_STATES] = {WISH(VETO) | WISH(END) | WISH(SWITCHOVER),
                                 {{SIM_OPERATOR, 400}, {SIM_REGION_DOWN, 30000}}},
     [STAGING_LAGGARDS] = {WISH(VETO) | WISH(END),
@@ -112,6 +113,34 @@ static void on_stuck_records(void *context) {
     }
 }
 
+/* Route 53 dies with the active region, and the destination dies after the switch. Somebody points
+ * the records to the third region before Noctua can reach Route 53 again. */
+static void on_edited_records(void *context) {
+    struct sim *sim = context;
+    const struct state *state = world_newest_state(sim);
+    if (state != NULL && sim->faults_on && world_serving_count(sim) == 3) {
+        const struct service *service = &state->services[0];
+        const struct execution *move = &service->execution;
+        bool is_dead = sim->now_us < sim->target_dead_until_us;
+        if (service->suspect.open && !execution_is_open(move) && !is_dead) {
+            sim_count(sim, SIM_TARGET_DEAD);
+            sim->target_dead_until_us = sim->now_us + 3 * RECORDS_STUCK_US;
+            regions_prolong(sim, service->active, sim->target_dead_until_us);
+        } else if (is_dead && execution_is_open(move) && move->kind == EXECUTION_FAILOVER &&
+                   judged_has_switched(move) && regions_failing_percent(sim, move->to) == 0) {
+            uint32_t third = 3 - move->from - move->to;
+            regions_prolong(sim, move->from, sim->now_us + 3 * RECORDS_STUCK_US);
+            regions_fail_in_part(sim, move->to, 100, sim->now_us + 3 * RECORDS_STUCK_US);
+            target_edit_record(sim->target, 0, service->name, world_addresses[third]);
+            sim->target_dead_until_us =
+                sim->now_us + RECORDS_STUCK_US + chance_below(&sim->chance, RECORDS_STUCK_US);
+        }
+    }
+    if (sim->healed_us == 0) {
+        sim_at(sim, sim->now_us + SIM_SECOND, on_edited_records, sim);
+    }
+}
+
 void staging_draw_mix(struct sim *sim) {
     enum sim_staging staging = sim->options.staging;
     const struct mix *mix = &mixes[staging];
@@ -143,6 +172,11 @@ void staging_draw_mix(struct sim *sim) {
         sim_at(sim, 0, on_slow_standby, sim);
     } else if (staging == STAGING_STUCK_RECORDS) {
         sim_at(sim, 0, on_stuck_records, sim);
+    } else if (staging == STAGING_EDITED_RECORDS) {
+        /* From level 5 on, the rule holds the step before the records are read. */
+        sim->oldest_level = sim->options.seed % 2 == 0 ? 4 : FEATURE_LEVEL_NEWEST;
+        sim->confirm_ms = 20000; /* so that no redirection comes first */
+        sim_at(sim, 0, on_edited_records, sim);
     } else if (staging == STAGING_LONG_LEASE) {
         sim->setback_course = SETBACKS_SICKEN;
         sim->lease_ms = 60000; /* longer than the window of `errors` */

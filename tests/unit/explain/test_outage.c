@@ -232,6 +232,9 @@ TEST(test_without_a_quorum_a_veto_silences_only_for_its_time, SHOWN) {
     assert_int_equal(heard_of(&facts).told_once, ALARM_BIT(ALARM_DOWN));
     facts.wall_ms += 60000;
     assert_int_equal(heard_of(&facts).told_once, 0);
+    /* The quorum is back, but the entry that ends the veto hasn't come yet. */
+    facts.leader_id = group.state->leader_id;
+    assert_int_equal(heard_of(&facts).told_once, 0);
 }
 
 /* A run with `moves: hold` sets a veto, but nobody has decided about the outage. */

@@ -104,7 +104,7 @@ static uint32_t lag_after_round(uint32_t now_s, uint32_t primary_s, uint32_t sec
     return facts.members[1].recent_lag_ms;
 }
 
-TEST(test_the_longest_lag_is_kept_for_a_minute) {
+TEST(test_a_long_lag_is_kept_for_a_minute) {
     tell("'z:1'", 5, 2);
     set.members[1].answers = true;
     set.members[1].state = MONGO_SECONDARY;
@@ -115,9 +115,14 @@ TEST(test_the_longest_lag_is_kept_for_a_minute) {
     assert_int_equal(lag_after_round(34, 34, 20), 12000);
     assert_int_equal(lag_after_round(36, 36, 35), 12000);
     assert_int_equal(lag_after_round(38, 38, 35), 12000);
-    assert_int_equal(lag_after_round(96, 96, 96), 0);
+    assert_int_equal(lag_after_round(47, 47, 35), 11000);
+    assert_int_equal(lag_after_round(96, 96, 96), 11000);
+    assert_int_equal(lag_after_round(108, 108, 108), 0);
+    /* The set was restored from a backup, so nobody will reach the old primary's position. */
+    set.members[0].term++;
+    assert_int_equal(lag_after_round(120, 50, 50), 0);
     set.members[1].answers = false;
-    assert_int_equal(lag_after_round(120, 120, 90), 0);
+    assert_int_equal(lag_after_round(140, 140, 40), 0);
 }
 
 TEST(test_members_without_users) {

@@ -197,13 +197,30 @@ TEST(a_vetoed_outage_that_was_paged_pages_no_more, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
     pass(2000);
     cause->alarm = ALARM_DOWN;
-    cause->told_once = true;
+    cause->told_once = cause->is_vetoed = true;
     cause->page_after_ms = 30000; /* counts from the outage's beginning, not from the veto's end */
     pass(600000);
     assert_got("+suspect/shop -suspect/shop ");
-    cause->told_once = false; /* the veto has run out */
+    cause->told_once = cause->is_vetoed = false; /* the veto has run out */
     pass(LOOK_MS);
     assert_got("+down/shop ");
+}
+
+/* The first vote for a recovered region ends a rejection, while other nodes still see it down. */
+TEST(an_answer_that_lapses_with_its_outage_pages_nobody, set_up, tear_down) {
+    pass(60000);
+    struct incident_cause *cause = add(ALARM_APPROVAL_WANTED, "shop");
+    pass(2000);
+    cause->alarm = ALARM_DOWN;
+    cause->page_after_ms = 30000;
+    for (int is_vetoed = 0; is_vetoed < 2; is_vetoed++) {
+        cause->told_once = true;
+        cause->is_vetoed = is_vetoed;
+        pass(60000);
+        cause->told_once = false;
+        pass(10000);
+    }
+    assert_got("+approval_wanted/shop -approval_wanted/shop ");
 }
 
 TEST(a_vetoed_outage_that_was_not_paged_pages_once, set_up, tear_down) {
@@ -213,9 +230,9 @@ TEST(a_vetoed_outage_that_was_not_paged_pages_once, set_up, tear_down) {
     assert_got("+down/shop ");
 }
 
-TEST(a_page_about_another_region_silences_nothing, set_up, tear_down) {
+TEST(the_page_of_a_move_that_was_given_up_silences_nothing, set_up, tear_down) {
     pass(60000);
-    add(ALARM_MOVE_TURNED, "shop")->region = "us-west-2";
+    (void)add(ALARM_MOVE_TURNED, "shop");
     pass(2000);
     add(ALARM_DOWN, "shop")->told_once = true;
     pass(2000);

@@ -96,8 +96,8 @@ struct mongo_member {
      * unknown. If the member reported the position itself, the age counts from the query. If
      * another member reported it, the age counts from when that other member learned of it. */
     uint32_t optime_age_ms;
-    /* The longest time for which this secondary has lacked a write within the last minute. From
-     * feature level 5 on. */
+    /* If this secondary has lacked a write for longer than mongo_hold_s within the last minute, the
+     * latest such time; otherwise 0. From feature level 5 on. */
     uint32_t recent_lag_ms;
     /* The version and election term of the config that this member has. Each is 0 if it is unknown.
      * The term is also 0 if the config was forced. */

@@ -24,10 +24,7 @@ struct set_member {
     /* The following come from the member itself or from what other members say of it, whichever is
      * newer. */
     struct mongo_optime optime;
-    uint64_t optime_ms;       /* 0: never */
-    struct mongo_optime goal; /* a position that the primary had at `goal_ms` */
-    uint64_t goal_ms;
-    uint64_t recent_lag_ms, lagged_ms; /* as in struct mongo_member, and when it was measured */
+    uint64_t optime_ms; /* 0: never */
     uint64_t config_version, config_term, config_ms;
     /* The state that another member last reported for this member, and the reporting member's own
      * term. Used if this member answers nothing but hello. */
@@ -38,6 +35,10 @@ struct set_member {
     bool is_alike;
     uint64_t alike_term;
     uint64_t rollback_ms; /* when the member was last in ROLLBACK; 0: never */
+    /* The member has yet to reach `goal`, which the primary had at `goal_ms`. `recent_lag_ms` is as
+     * in struct mongo_member, and was measured at `lagged_ms`. */
+    struct mongo_optime goal;
+    uint64_t goal_ms, recent_lag_ms, lagged_ms;
 };
 
 struct replica_set {

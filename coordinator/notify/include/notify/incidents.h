@@ -38,6 +38,7 @@ struct incident_cause {
     bool is_crowded;     /* more than INCIDENTS_ALONE_MAX services may run in that region */
     uint32_t page_after_ms;
     bool told_once; /* if `region` is set, page only if nobody was paged for the outage yet */
+    bool is_vetoed; /* as in struct concern */
     uint64_t news;  /* as in struct concern */
     bool announces; /* as in struct concern */
     uint64_t moves_wall_ms; /* likewise */

@@ -59,6 +59,10 @@ enum opinion_value outage_opinion_of(const struct facts *facts, uint32_t service
 /* Returns true if the service may run in other regions, and all of them look down too. */
 bool outage_is_everywhere(const struct facts *facts, const struct outage *outage);
 
+/* Like state_has_persons_veto_after, but ignores a veto that has outlasted its time, as it does
+ * without a quorum. */
+bool outage_has_veto_after(const struct facts *facts, uint32_t service, uint64_t index);
+
 /* Returns true if a person has rejected the move, or has vetoed moves since the outage began. */
 bool outage_is_declined(const struct facts *facts, const struct outage *outage);
 

@@ -47,6 +47,7 @@ struct concern {
      * the outage already. So this concern's alarm is only sent if no other alarm has been sent for
      * the same outage. */
     bool told_once;
+    bool is_vetoed; /* only for the alarm `down`: a person's veto of any age is in force */
     /* True if the concern is left out of what people are shown. A hidden concern still raises its
      * alarm and keeps it open. */
     bool hidden;
