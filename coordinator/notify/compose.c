@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "core/standing.h"
-#include "explain/words.h"
 
 #define ABORTED_TEXT                                                                               \
     "Update: We are closing this incident of $service. No more updates will follow."

@@ -138,6 +138,11 @@ static struct outage_memory *find_outage(const struct incidents *incidents, cons
     return outage;
 }
 
+/* `move_turned` names a region too, but lasts beyond the outage that it is about. */
+static bool is_of_outage(enum alarm alarm, const char *region) {
+    return region[0] != '\0' && alarm != ALARM_MOVE_TURNED;
+}
+
 /* Whether the cause has an open incident that no receiver has confirmed. */
 static bool is_page_owed(const struct incidents *incidents, const struct incident_cause *cause) {
     struct incident_key key = {.alarm = cause->alarm};
@@ -236,7 +241,7 @@ static void note_change(struct watch *watch, const struct incident_cause *cause,
 void incidents_note(struct incidents *incidents, const struct incident_cause *cause,
                     uint64_t now_ms) {
     uint64_t since_ms = now_ms;
-    if (cause->region[0] != '\0') {
+    if (is_of_outage(cause->alarm, cause->region)) {
         const struct outage_memory *outage = note_outage(incidents, cause, now_ms);
         if (is_silenced(incidents, outage, cause)) {
             return;
@@ -491,11 +496,9 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
         pager_begin_again(incidents->pager, &watch->key, watch->line, NULL);
         watch->has_news = false;
     }
-    struct outage_memory *outage = watch->phase == WATCH_WAITS || watch->region[0] == '\0'
-                                       ? NULL
-                                       : find_outage(incidents, watch->key.subject);
-    /* `move_turned` lasts beyond its move, so it may be about an earlier outage. */
-    if (outage != NULL && watch->key.alarm != ALARM_MOVE_TURNED) {
+    struct outage_memory *outage = find_outage(incidents, watch->key.subject);
+    if (outage != NULL && watch->phase != WATCH_WAITS &&
+        is_of_outage(watch->key.alarm, watch->region)) {
         outage->was_paged = true;
     }
 }

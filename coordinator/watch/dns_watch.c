@@ -9,7 +9,6 @@
 #include <string.h>
 
 #include "base/allocate.h"
-#include "base/buffer.h"
 #include "base/text.h"
 #include "driver/target_of.h"
 #include "driver/zone.h"
@@ -57,8 +56,6 @@ struct watched {
     struct zone_answer_query *asking;
     struct moment moment;
 
-    struct buffer subject; /* see write_subject */
-
     /* `answers` is the last complete result. `gathered` collects the next one, record by record. */
     struct dns_answers answers, gathered;
 
@@ -74,6 +71,12 @@ struct watched {
     /* `service` is the service's index in the spec. `record` is the index of the service's DNS
      * record that is queried next. */
     uint32_t service, record;
+
+    /* The parts of the spec that the findings are about. */
+    char name[NAME_SIZE];
+    struct spec_zone zones[ZONE_MAX];
+    uint32_t record_count;
+    struct spec_record records[];
 };
 
 /* A round reads the Route 53 health checks of one service's record sets, zone by zone. Only one
@@ -405,49 +408,48 @@ static void read_checks(struct dns_watch *watch, struct watched *due) {
 
 /* --- the watch --- */
 
-/* Writes the parts of the spec that a service's findings are about. */
-static void write_subject(const struct dns_watch *watch, uint32_t service, struct buffer *ret) {
-    const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[service];
-    (void)buffer_append(ret, spec->zones, spec->zone_count * sizeof *spec->zones);
-    (void)buffer_append(ret, spec->records, spec->record_count * sizeof *spec->records);
-}
-
-static bool has_same_subject(const struct watched *watched) {
-    struct buffer now = {0};
-    write_subject(watched->watch, watched->service, &now);
-    bool has = !now.failed && now.size_bytes > 0 && now.size_bytes == watched->subject.size_bytes &&
-               memcmp(now.data, watched->subject.data, now.size_bytes) == 0;
-    buffer_finish(&now);
-    return has;
+static bool is_about(const struct watched *watched, const struct spec_service *spec) {
+    return watched->record_count == spec->record_count &&
+           memcmp(watched->zones, spec->zones, sizeof spec->zones) == 0 &&
+           memcmp(watched->records, spec->records, spec->record_count * sizeof *spec->records) == 0;
 }
 
 /* After a new spec, unchanged records are read again, but keep their findings until then. */
 static void forget_findings(struct poller *poller) {
     struct dns_watch *watch = (struct dns_watch *)poller;
+    struct watched *kept[SERVICE_MAX] = {0};
     bool has_new_spec = poller->leads && !poller_has_current_spec(poller);
     watch->round.watched = NULL;
-    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
-        struct watched *watched = watch->services[s];
-        if (watched != NULL && has_new_spec && s < poller_state(poller)->spec.service_count &&
-            has_same_subject(watched)) {
+    for (uint32_t i = 0; i < SERVICE_MAX; i++) {
+        struct watched *watched = watch->services[i];
+        uint32_t s = watched != NULL && has_new_spec
+                         ? state_find_service(poller_state(poller), watched->name)
+                         : NONE_INDEX;
+        if (s != NONE_INDEX && is_about(watched, &poller_state(poller)->spec.services[s])) {
             watched->answers_due_ms = watched->checks_due_ms = 0;
+            watched->service = s;
+            kept[s] = watched;
         } else if (watched != NULL) {
             stop_asking(watched);
-            buffer_finish(&watched->subject);
             free(watched);
-            watch->services[s] = NULL;
         }
     }
+    memcpy(watch->services, kept, sizeof kept);
 }
 
 static struct watched *watch_service(struct dns_watch *watch, uint32_t service) {
+    const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[service];
     if (watch->services[service] == NULL) {
-        struct watched *watched = allocate_zeroed(sizeof *watched);
+        struct watched *watched =
+            allocate_zeroed(sizeof *watched + spec->record_count * sizeof *spec->records);
         watched->watch = watch;
         watched->service = service;
         watched->answers.result = ANSWERS_NOT_YET;
+        watched->record_count = spec->record_count;
+        (void)TEXT_COPY(watched->name, spec->name);
+        memcpy(watched->zones, spec->zones, sizeof spec->zones);
+        memcpy(watched->records, spec->records, spec->record_count * sizeof *spec->records);
         watch->services[service] = watched;
-        write_subject(watch, service, &watched->subject);
     }
     return watch->services[service];
 }
@@ -482,8 +484,10 @@ static void read_due_services(struct poller *poller) {
 }
 
 struct dns_watch *dns_watch_create(const struct poller_options *options) {
-    static const struct poller_ops ops = {
-        .poll = read_due_services, .reset = forget_findings, .close = forget_findings};
+    static const struct poller_ops ops = {.poll = read_due_services,
+                                          .reset = forget_findings,
+                                          .on_applied = poller_follow_spec,
+                                          .close = forget_findings};
     return poller_create(sizeof(struct dns_watch), &ops, options);
 }
 

@@ -10,7 +10,6 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/clocks.h"
-#include "core/errors.h"
 #include "core/level4_moves.h"
 #include "core/move.h"
 #include "core/rule.h"

@@ -14,7 +14,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "core/clocks.h"
 #include "core/errors.h"
 
 /* How long the rule remembers, as a flaw of a possible destination, that a step failed in that

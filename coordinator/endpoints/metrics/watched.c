@@ -6,7 +6,6 @@
 #include "explain/backups.h"
 #include "explain/databases.h"
 #include "explain/replica_set.h"
-#include "explain/words.h"
 #include "metrics_private.h"
 
 /* --- the other nodes: their links, logs and clocks --- */

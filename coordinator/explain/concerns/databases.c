@@ -3,7 +3,6 @@
 #include "explain/databases.h"
 
 #include "explain/target_advice.h"
-#include "explain/words.h"
 #include "rows.h"
 
 /* A database's own tools get this long to replace a primary within its region. */

@@ -5,7 +5,6 @@
 #include "explain/concern.h"
 #include "explain/copies.h"
 #include "explain/preview.h"
-#include "explain/words.h"
 #include "rows.h"
 
 /* Returns true if the region looks scaled down: in the leader's last readings, each of its

@@ -9,7 +9,6 @@
 #include "explain/preview.h"
 #include "explain/replica_set.h"
 #include "explain/target_advice.h"
-#include "explain/words.h"
 
 /* The alarms of this file are only sent once the problem has lasted this long. That leaves time for
  * an election in the replica set to end, and for each node to try the new primary. */

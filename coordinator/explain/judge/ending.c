@@ -10,7 +10,6 @@
 #include "core/message.h"
 #include "explain/concern.h"
 #include "explain/past.h"
-#include "explain/words.h"
 #include "core/move.h"
 #include "core/standing.h"
 

@@ -233,10 +233,13 @@ TEST(a_vetoed_outage_that_was_not_paged_pages_once, set_up, tear_down) {
 TEST(the_page_of_a_move_that_was_given_up_silences_nothing, set_up, tear_down) {
     pass(60000);
     (void)add(ALARM_MOVE_TURNED, "shop");
+    (void)add(ALARM_SUSPECT, "shop");
     pass(2000);
+    scene.cause_count = 1; /* the first outage is over */
+    pass(20000);
     add(ALARM_DOWN, "shop")->told_once = true;
     pass(2000);
-    assert_got("+move_turned/shop +down/shop ");
+    assert_got("+move_turned/shop +suspect/shop -suspect/shop +down/shop ");
 }
 
 static struct incident_cause *add_vetoed_outage_with_errors(void) {

@@ -243,3 +243,23 @@ TEST(test_a_new_spec_keeps_the_findings_about_unchanged_records) {
     assert_int_equal(play_round(silent, 0).result, ANSWERS_RIGHT);
     close_own_zone();
 }
+
+TEST(test_findings_follow_their_service_as_soon_as_a_spec_is_applied) {
+    const struct name_values *const stale[] = {&east, &west};
+    struct dns_facts found;
+    open_own_zone(2);
+    struct state *now = own.scene.group.state;
+    assert_int_equal(play_round(stale, 10000).result, ANSWERS_ELSEWHERE);
+    now->spec.services[1] = now->spec.services[0];
+    now->services[1] = now->services[0];
+    now->spec.service_count = 2;
+    assert_true(TEXT_COPY(now->spec.services[0].name, "first"));
+    assert_true(TEXT_COPY(now->services[0].name, "first"));
+    now->spec_index++;
+    poller_on_applied(POLLER(own.watch));
+    for (uint32_t s = 0; s < 2; s++) {
+        dns_watch_find(own.watch, s, &found);
+        assert_int_equal(found.answers.result, s == 0 ? ANSWERS_NOT_YET : ANSWERS_ELSEWHERE);
+    }
+    close_own_zone();
+}
