@@ -27,8 +27,8 @@
 #include "explain/words.h"
 #include "explain/dns.h"
 
-/* A working leader ends a veto within this time after the veto has run out. */
-#define VETO_END_MS 2000
+/* A working leader ends a veto within this time after the veto has run out by this node's clock. */
+#define VETO_END_MS (CLOCK_SPREAD_MAX_MS + 2000)
 
 /* If this node's opinion is still uncommitted after this long, the node treats the committed votes
  * as out of date. A working leader commits an opinion within a second or two. */
