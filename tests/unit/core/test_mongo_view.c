@@ -188,6 +188,23 @@ TEST(test_rollbacks, ADOPTED) {
     }
 }
 
+/* A node that has just started has seen no lag yet, although its reading may be the newest. */
+TEST(test_the_longest_recent_lag_of_any_node_counts, ADOPTED) {
+    for (uint32_t witness = 0; witness < 3; witness++) {
+        for (uint32_t newest = 0; newest < 3; newest++) {
+            struct scene scene = scene_of(state);
+            struct group *group = scene.group;
+            member(&scene, W1)->recent_lag_ms = 11000;
+            look(&scene);
+            group->reports[witness]->mongo[0].members[W1].recent_lag_ms = 14000;
+            group->reports[newest]->mongo[0].members[W1].age_ms = 100;
+            policy_merge_set_view(group->state, &group->input, 0, &scene.view);
+            assert_int_equal(scene.view.facts.members[W1].recent_lag_ms, 14000);
+            assert_int_equal(scene.view.facts.members[W2].recent_lag_ms, 0);
+        }
+    }
+}
+
 /* The config of the later election term wins. If a config has no term, the higher version wins. */
 TEST(test_which_config_is_the_newest, ADOPTED) {
     static const struct {
