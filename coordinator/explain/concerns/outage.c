@@ -378,9 +378,9 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     concern->region = move.is_open ? NONE_INDEX : move.from;
     concern->announces = true;
     concern->moves_wall_ms = move.end_ms;
-    concern_say(concern->text, "the %s ends at %s. Then the service ",
+    concern_say(concern->text, "the %s end%s at %s. Then the service ",
                 move.last == NULL ? "cooldown" : override_kind_text(move.last->kind),
-                CLOCK_OR_DATE_OF(facts, move.end_ms));
+                move.end_ms < facts->wall_ms ? "ed" : "s", CLOCK_OR_DATE_OF(facts, move.end_ms));
     held_move_say(state, &move, concern->text);
     if (outage_url_works(&state->services[service].outage)) {
         concern_say(concern->text, ", although the public URL works");

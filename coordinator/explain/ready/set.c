@@ -174,8 +174,8 @@ static void add_lag(struct ready *ready, const struct spec_mongo *mongo,
     uint64_t lag_ms = verdict.lag_ms > hold_ms ? verdict.lag_ms : member->recent_lag_ms;
     if (lag_ms > hold_ms) {
         ready_warn(ready, "mongo lag", DURATION_OF(hold_ms),
-                   "%s has lagged by %s within the last minute. At such a lag, a primary that "
-                   "takes writes doesn't step down for it, and the move would wait",
+                   "%s has lagged by %s or more within the last minute. At such a lag, a primary "
+                   "that takes writes doesn't step down for it, and the move would wait",
                    member->host, DURATION_OF(lag_ms));
     }
 }

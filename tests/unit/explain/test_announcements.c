@@ -142,6 +142,24 @@ TEST(test_without_a_quorum_an_end_that_has_passed_is_not_announced, SHOWN) {
     }
 }
 
+/* As when the quorum has just returned. The page is then the last warning before the move. */
+TEST(test_an_end_that_has_passed_is_no_deadline, SHOWN) {
+    hold(OVERRIDE_VETO, "", 25000);
+    let_east_die(0);
+    expect_page(ALARM_MOVE_SOON, "the veto ends at");
+    group.wall_ms += MINUTE;
+    expect_page(ALARM_MOVE_SOON, "the veto ended at");
+}
+
+TEST(test_down_knows_whether_a_veto_is_in_force, SHOWN) {
+    let_east_die(0);
+    expect_page(ALARM_DOWN, "us-east-1");
+    assert_false(found.is_vetoed);
+    hold(OVERRIDE_VETO, "", MINUTE);
+    expect_page(ALARM_DOWN, "us-east-1");
+    assert_true(found.is_vetoed);
+}
+
 TEST(test_the_end_of_cooldown_is_announced, SHOWN) {
     begin_failover(east_down);
     group_carry_out(&group);

@@ -128,7 +128,7 @@ TEST(test_ready_warns_of_a_member_that_has_just_caught_up, SHOWN_WITH_SET) {
     assert_null(ready_row("mongo lag", "warning"));
     set.members[W1].recent_lag_ms = set.members[W2].recent_lag_ms = 12000;
     tell();
-    assert_non_null(strstr(ready_row("mongo lag", "warning"), "has lagged by 12s"));
+    assert_non_null(strstr(ready_row("mongo lag", "warning"), "has lagged by 12s or more"));
 }
 
 TEST(test_ready_needs_no_member_with_steer_none, SHOWN_WITH_SET) {
