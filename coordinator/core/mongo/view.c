@@ -79,9 +79,9 @@ static void merge_rollback_age(struct mongo_member *to, const struct mongo_membe
     to->rollback_age_ms = age_ms < to->rollback_age_ms ? age_ms : to->rollback_age_ms;
 }
 
-/* Replaces the observation of a member in `to` with another node's observation, `from`. Two things
- * in `to` are kept: the member's settings (region, priority, vote and so on), which come from the
- * newest config, and rollback_age_ms, which is already merged. */
+/* Replaces the observation of a member in `to` with another node's observation, `from`. It keeps
+ * the member's settings (region, priority, vote and so on), which come from the newest config, and
+ * rollback_age_ms and recent_lag_ms, which are already merged. */
 static void copy_member_observation(struct mongo_member *to, const struct mongo_member *from,
                                     uint64_t late_ms) {
     struct mongo_member configured = *to;

@@ -70,15 +70,15 @@
       "the service has moved too often", \
       "it has moved too often", GATE_TOO_SOON) \
     X(TARGET_HEALTHY, "target_healthy", true, VOTES, \
-      "enough regions see the target up, or it is a cold standby, which the move scales up and probes first; for an automatic move, a target that was down has been up for `confirm`; for a move because of `errors`, the target is clearly better", \
+      "enough regions see the destination up, or it is a cold standby, which the move scales up and probes first; for an automatic move, a destination that was down has been up for `confirm`; for a move because of `errors`, the destination is clearly better", \
       "the destination isn't healthy", \
       "the next region is not healthy", GATE_NO_REGION) \
     X(TARGET_MAINTENANCE, "target_maintenance", true, NONE, \
-      "the target is not in maintenance", \
+      "the destination is not in maintenance", \
       "the destination is in maintenance", \
       "the next region is in maintenance", GATE_NO_REGION) \
     X(TARGET_READY, "target_ready", true, NONE, \
-      "the target has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover, the active region isn't suspected of being dead, and with `switchover_needs_dns`, DNS can follow. It can't be skipped while a fence is newer", \
+      "the destination has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover, the active region isn't suspected of being dead, and with `switchover_needs_dns`, DNS can follow. It can't be skipped while a fence is newer", \
       "the destination isn't ready", \
       "the next region is not ready", GATE_NO_REGION) \
     X(REPLICATION_LAG, "replication_lag", true, MS, \
@@ -86,7 +86,7 @@
       "the database may be too far behind", \
       "the database is too far behind", GATE_UNSAFE_DATABASE) \
     X(MONGO_MEMBER, "mongo_member", true, COUNT, \
-      "the target region has a member that can be promoted", \
+      "the destination has a member that can be promoted", \
       "no database member can be promoted", \
       "no database member can take over", GATE_UNSAFE_DATABASE) \
     X(MONGO_MAJORITY, "mongo_majority", true, COUNT, \
@@ -126,11 +126,11 @@
       "the nodes' clocks differ", \
       "the nodes' clocks differ", NULL) \
     X(DATABASE_TARGET, "database_target", true, COUNT, \
-      "each of `databases` answers in the target region, without an obstacle", \
+      "each of `databases` answers in the destination, without an obstacle", \
       "a database in the destination can't be promoted", \
       "a database can't take over", GATE_UNSAFE_DATABASE) \
     X(DATABASE_SOURCE, "database_source", true, COUNT, \
-      "each of `databases` has one primary, which is the switchover's target or lists it as a follower. It can't be skipped; wait, or use a failover", \
+      "each of `databases` has one primary, which is the switchover's destination or lists it as a follower. It can't be skipped; wait, or use a failover", \
       "a database's primary can't hand over", \
       NULL, GATE_UNSAFE_DATABASE)
 /* clang-format on */
