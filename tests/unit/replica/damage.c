@@ -33,11 +33,12 @@ struct group *damage_open_group(uint32_t count, uint32_t level, uint32_t *ret_le
     return group;
 }
 
+/* No read may be under way either, because it would deliver the bytes from before the damage. */
 static bool has_written_snapshot(struct group *group, void *context) {
     const struct replica *replica = ((struct group_node *)context)->replica;
-    (void)group;
     return replica == NULL || (replica->stored[0].log_index != 0 && !replica->put.active &&
-                               replica->raft.legacy.snapshot_threshold == THRESHOLD);
+                               replica->raft.legacy.snapshot_threshold == THRESHOLD &&
+                               group->loop.active_reqs.count == 0);
 }
 
 const char *damage_newest_snapshot(struct group_node *node, char path[PATH_MAX]) {
