@@ -71,9 +71,10 @@ class Member:
         self.host = f"127.0.0.1:{port}"
         options = ["--replSet", SET, "--port", port, "--bind_ip", "127.0.0.1", "--nounixsocket",
                    "--dbpath", directory, "--wiredTigerCacheSizeGB", "0.25", "--oplogSize", "16"]
-        # In a session of its own: it ends at SIGHUP.
-        self.process = noctua.Process(f"mongod {port}", ["setsid", mongod, *options, *arguments],
-                                      directory.parent / f"{port}.log")
+        # The server ends at SIGHUP, so it gets a process group of its own. It must stay in our session: Linux gives
+        # each session an equal share of a busy processor, so five servers would starve the nodes and the writers.
+        self.process = noctua.Process(f"mongod {port}", [mongod, *options, *arguments],
+                                      directory.parent / f"{port}.log", own_group=True)
 
     def move_far_away(self):
         """The config names a proxy that delays all traffic. The test's own commands still go straight to `port`."""
@@ -268,7 +269,7 @@ class ReplicaSet:
     def add_mongos(self):
         """This set is its config server."""
         return self.add_server(command=lambda server: [
-            "setsid", str(self.program.resolve().with_name("mongos")), "--port", str(server.port),
+            str(self.program.resolve().with_name("mongos")), "--port", str(server.port),
             "--bind_ip", "127.0.0.1", "--nounixsocket", "--configdb", f"{SET}/{self.members[0].host}"])
 
     def primary(self, besides=()):

@@ -86,8 +86,9 @@ def http_request(address, method, path, body=None, timeout=5):
 
 
 class Process:
-    def __init__(self, name, arguments, log, environment=None):
+    def __init__(self, name, arguments, log, environment=None, own_group=False):
         self.name = name
+        self.own_group = own_group
         self.arguments = [str(a) for a in arguments]
         self.log = Path(log)
         self.environment = {**os.environ, **(environment or {})}
@@ -101,6 +102,7 @@ class Process:
                 stdout=log,
                 stderr=log,
                 env=self.environment,
+                process_group=0 if self.own_group else None,
             )
 
     @property
