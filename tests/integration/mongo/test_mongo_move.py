@@ -534,10 +534,13 @@ def test_without_a_write_check(bare_group, replica_set):
 @pytest.mark.parametrize("version", mongod.VERSIONS)
 @pytest.mark.real
 def test_least_privileges(bare_group, tmp_path, version):
-    """SCRAM, and a role that may do nothing else: adopted, moved, left alone again."""
+    """SCRAM, and a role that may do nothing else: adopted, moved, left alone again.
+
+    The set has MongoDB's default election timeout. The logins of a busy machine can outlast a shorter one, and
+    MongoDB's own takeover then rolls `w: 1` writes back (docs/topics/mongodb.md, "Limits")."""
     for node in bare_group.nodes.values():
         (node.directory / "secrets" / "mongo").write_text(f"noctua:{PASSWORD}\n")
-    with mongod.running(tmp_path / "set", version, FIVE, key=KEY, far=True) as replica_set:
+    with mongod.running(tmp_path / "set", version, FIVE, key=KEY, election_ms=10000, far=True) as replica_set:
         first = replica_set.members[0]
         replica_set.add_user("root", PASSWORD, "root")
         replica_set.login = {"username": "root", "password": PASSWORD, "authSource": "admin"}
