@@ -70,6 +70,13 @@ def test_how_a_forced_config_counts(tmp_path, version):
             assert first + 10000 <= late < first + 110000
 
 
+def begins_switchover(group):
+    """The gate mongo_config refuses a move while the newest config hasn't reached a majority of the voters."""
+    done = group.ctl("switchover", "nocturnal", "--to", WEST, "--yes", "--timeout", "20s", check=False)
+    assert done.returncode == 0 or "mongo_config" in done.stdout + done.stderr, done
+    return done.returncode == 0
+
+
 @pytest.mark.slow
 def test_somebody_changes_the_config_meanwhile(moving, replica_set, writer):
     """One of two changes of a version wins, and the move knows which; in the end both are there."""
@@ -77,7 +84,7 @@ def test_somebody_changes_the_config_meanwhile(moving, replica_set, writer):
     meddler = Meddler(replica_set)
     noctua.wait_until(lambda: meddler.done > 2, 60, "the config changes")
     epoch = moving.service()["epoch"]
-    moving.ctl("switchover", "nocturnal", "--to", WEST, "--yes", "--timeout", "20s", check=False)
+    noctua.wait_until(lambda: begins_switchover(moving), 60, "the switchover begins")
     execution = moving.wait_for_end(180, epoch=epoch + 1)
     meddler.end()
     if execution["result"] != "done":
@@ -85,7 +92,7 @@ def test_somebody_changes_the_config_meanwhile(moving, replica_set, writer):
         assert "refused" in steps(execution).values(), execution
         noctua.wait_until(lambda: knows_all(moving), 60, "the set is known")
         moving.wait_for_health()
-        moving.ctl("switchover", "nocturnal", "--to", WEST, "--yes", "--wait", "60")
+        noctua.wait_until(lambda: begins_switchover(moving), 60, "the second switchover begins")
         assert moving.wait_for_end(60, epoch=epoch + 2)["result"] == "done"
     assert region_of_primary(replica_set) == WEST
     assert min(priorities(replica_set)[2:4]) > max(priorities(replica_set)[:2])

@@ -1,6 +1,8 @@
 /* The whole output of programs, its limits, and what a missing record proves. */
 #include <dirent.h>
+#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/time.h>
 
@@ -58,10 +60,20 @@ static uint64_t folder_bytes(void) {
     return total;
 }
 
+/* A runner reports its result before it exits. Until it exits, its lock keeps the output from being
+ * removed. */
+static void wait_until_unlocked(const char *path) {
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    assert_true(fd >= 0);
+    assert_int_equal(flock(fd, LOCK_SH), 0);
+    assert_int_equal(close(fd), 0);
+}
+
 TEST(test_the_oldest_output_makes_room, SCENE) {
     char path[160];
     run("seq 100000", LONG_MS);
     (void)snprintf(path, sizeof path, "%s/output/nocturnal~3.r7~2", scene.data);
+    wait_until_unlocked(path);
     assert_int_equal(utimes(path, (const struct timeval[]){{.tv_sec = 1}, {.tv_sec = 1}}), 0);
     for (int i = 0; i < PROGRAM_ALL_OUTPUT_BYTES / PROGRAM_WHOLE_OUTPUT_BYTES; i++) {
         (void)snprintf(path, sizeof path, "%s/data/output/later-%d", scene.root, i);
