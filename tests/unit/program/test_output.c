@@ -65,7 +65,10 @@ static uint64_t folder_bytes(void) {
 static void wait_until_unlocked(const char *path) {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     assert_true(fd >= 0);
-    assert_int_equal(flock(fd, LOCK_SH), 0);
+    for (int waited_ms = 0; flock(fd, LOCK_SH | LOCK_NB) != 0; waited_ms++) {
+        assert_true(waited_ms < LONG_MS);
+        usleep(1000);
+    }
     assert_int_equal(close(fd), 0);
 }
 
