@@ -119,7 +119,7 @@ void held_add(struct world *world, struct fault *fault, enum held_purpose purpos
     (void)uv_timer_init(&world->loop, &held->timer);
     held->timer.data = held;
     if (!fault->until_release) {
-        (void)uv_timer_start(&held->timer, held_on_due, fault->delay_ms, 0);
+        (void)uv_timer_start(&held->timer, held_on_due, fault->delay_ms + TIMER_ROUNDING_MS, 0);
     }
     struct held **link = &world->held;
     while (*link != NULL) {

@@ -378,7 +378,8 @@ void http_connection_reply(struct http_connection *connection, uint64_t delay_ms
     }
     /* The exchange is complete for its handler; the connection keeps it until the reply is out. */
     connection->parked = true;
-    (void)uv_timer_start(&connection->timer, http_connection_on_reply_due, delay_ms, 0);
+    (void)uv_timer_start(&connection->timer, http_connection_on_reply_due,
+                         delay_ms + TIMER_ROUNDING_MS, 0);
 }
 
 void http_connection_accept(struct http_server *server) {

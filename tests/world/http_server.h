@@ -19,6 +19,9 @@
 #define HTTP_PIPELINE_MAX_BYTES (64 * 1024)
 #define HTTP_CONNECTIONS_MAX 512
 #define HTTP_IDLE_TIMEOUT_MS (60 * 1000)
+/* libuv may read a coarse clock, and rounds it down. Each makes a timer fire up to 1 ms early, so
+ * injected delays add this margin. */
+#define TIMER_ROUNDING_MS 2
 #define HTTP_REQUEST_ID_SIZE 37
 
 struct http_server;

@@ -105,6 +105,18 @@ def test_region_modes(world):
     assert ask(address)[0] == 200
 
 
+def test_a_slow_region_never_answers_early(world):
+    host, port = world.addresses["regions"]["us-east-1"]["http"].split(":")
+    set_mode(world, "us-east-1", "slow:1")
+    with socket.create_connection((host, int(port)), timeout=5) as tcp:
+        for i in range(300):
+            time.sleep(i % 20 / 20000)  # to meet every part of the server's millisecond
+            before = time.monotonic()
+            tcp.sendall(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n")
+            assert tcp.recv(65536).startswith(b"HTTP/1.1 200 ")
+            assert time.monotonic() - before >= 0.001
+
+
 def test_a_dying_region_breaks_open_connections(world):
     address = world.addresses["regions"]["us-west-2"]["api"]
     host, port = address.split(":")

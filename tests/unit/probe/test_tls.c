@@ -148,7 +148,12 @@ static void run_row(const struct row *row) {
     struct tls_server server = {.stem = row->stem, .client_ca = row->client_ca};
     char server_name[256];
     char request[1024];
-    scene_open(&scene);
+    scene_prepare(&scene);
+#ifdef __SANITIZE_THREAD__
+    /* Under ThreadSanitizer, parsing the machine's authorities blocks the loop for over 1 s. */
+    scene.options.stall_ms = row->ca_file[0] == '\0' ? SCENE_LIMIT_MS : PROBE_STALL_MS;
+#endif
+    scene_open_engine(&scene);
     tls_server_start(&server, "127.0.0.1", 0);
     struct probe_target target =
         scene_target(PROBE_TYPE_HTTPS, "web", "https://%s:%u/", row->host, server.port);
@@ -226,6 +231,9 @@ TEST(test_no_tls) {
         scene_target(PROBE_TYPE_HTTPS, "silent", "https://127.0.0.1:%u/", silent.port),
     };
     targets[1].timeout_ms = 200;
+    /* Parsing the machine's authorities could take longer than the timeouts. */
+    (void)TEXT_COPY(targets[0].ca_file, "ca.pem");
+    (void)TEXT_COPY(targets[1].ca_file, "ca.pem");
     scene_configure(&scene, targets, 2);
     SCENE_WAIT(&scene, scene_result_count(&scene, "plain") >= 2);
     SCENE_WAIT(&scene, scene_result_count(&scene, "silent") >= 2);
