@@ -9,10 +9,11 @@
 
 #include "base/advice.h"
 #include "base/clock.h"
+#include "base/number.h"
 #include "base/text.h"
-#include "settings.h"
 #include "commands/commands.h"
 #include "core/limits.h"
+#include "settings.h"
 #include "views/views.h"
 
 char *request_text(const char *text) {
@@ -229,9 +230,7 @@ static bool on_events(void *context, const Noctua__Reply *reply) {
         } else if (!is_retry(event)) {
             view_event(event, stdout);
         }
-        if (field_u64(event, "index") > watching->last_index) {
-            watching->last_index = field_u64(event, "index");
-        }
+        watching->last_index = larger(watching->last_index, field_u64(event, "index"));
     }
     (void)fflush(stdout);
     json_decref(events);
@@ -241,9 +240,7 @@ static bool on_events(void *context, const Noctua__Reply *reply) {
 
 static void resume_events(void *context, Noctua__Request *request) {
     const struct watching *watching = context;
-    if (watching->last_index > request->watch->from_index) {
-        request->watch->from_index = watching->last_index;
-    }
+    request->watch->from_index = larger(request->watch->from_index, watching->last_index);
 }
 
 /* Prints events until the series ends. *ret_status gets the exit code of the last reply. */

@@ -12,6 +12,7 @@
 #include "base/allocate.h"
 #include "base/clock.h"
 #include "base/entropy.h"
+#include "base/number.h"
 #include "base/text.h"
 #include "commands/commands.h"
 #include "lines.h"
@@ -364,9 +365,7 @@ enum error_code connection_call(struct connection *c, Noctua__Request *request, 
 
 void connection_next_command(struct connection *c) {
     c->sequence++;
-    if (c->newest_index > c->known_index) {
-        c->known_index = c->newest_index;
-    }
+    c->known_index = larger(c->known_index, c->newest_index);
 }
 
 /* Waits for the next reply of a series, and puts it into c->reply. Returns false if the line has

@@ -10,6 +10,7 @@
 
 #include "base/advice.h"
 #include "base/clock.h"
+#include "base/number.h"
 #include "base/text.h"
 #include "cli/settings.h"
 #include "views/views.h"
@@ -206,9 +207,7 @@ static int run_dns_prepare(const struct options *options) {
     }
     Noctua__MoveRequest wanted = NOCTUA__MOVE_REQUEST__INIT;
     struct options patient = *options;
-    if (patient.timeout_ms < LATCH_WITHIN_MS) {
-        patient.timeout_ms = LATCH_WITHIN_MS;
-    }
+    patient.timeout_ms = larger(patient.timeout_ms, LATCH_WITHIN_MS);
     wanted.kind = NOCTUA__MOVE_REQUEST__KIND__PREPARE;
     wanted.service = (char *)options->arguments[0];
     wanted.reason = request_text(options->reason);
@@ -268,9 +267,7 @@ static int run_notify(const struct options *options) {
         return complain_with(EXIT_USAGE, "moves are told by themselves. To send a test message to "
                                          "each receiver, add --test");
     }
-    if (patient.timeout_ms < ANSWERS_WITHIN_MS) {
-        patient.timeout_ms = ANSWERS_WITHIN_MS;
-    }
+    patient.timeout_ms = larger(patient.timeout_ms, ANSWERS_WITHIN_MS);
     wanted.service = request_text(options->arguments[0]);
     return ask_command(&patient, &wanted.base, ASK_NEXT_COMMAND, view_answers);
 }

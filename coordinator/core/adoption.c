@@ -3,6 +3,8 @@
  * groups, and decides which of two groups goes on (see core/adoption.h). */
 #include "core/adoption.h"
 
+#include "base/number.h"
+
 bool incarnation_supersedes(const struct state *state, uint32_t service, uint64_t incarnation) {
     const struct service *s = &state->services[service];
     bool is_wanted =
@@ -50,9 +52,7 @@ struct claim claim_of_state(const struct state *state) {
         claim.has_adopted =
             claim.has_adopted || service->adopted || execution_is_open(&service->execution);
         claim.has_given_up = claim.has_given_up || service->successor != 0;
-        if (service->incarnation > claim.incarnation) {
-            claim.incarnation = service->incarnation;
-        }
+        claim.incarnation = larger(claim.incarnation, service->incarnation);
     }
     return claim;
 }

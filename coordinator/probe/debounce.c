@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <stdio.h>
 
+#include "base/number.h"
 #include "core/pace.h"
 
 void probe_debounce_init(struct probe_debounce *debounce, const struct probe_rule *rule) {
@@ -242,9 +243,7 @@ static void add_errors(const struct probe_opinion_check *checks, size_t count,
         if (worst == NULL || has_worse_share(share, &worst->debounce->share)) {
             worst = &checks[i];
         }
-        if (day_percent > opinion->errors_day_percent) {
-            opinion->errors_day_percent = day_percent;
-        }
+        opinion->errors_day_percent = larger(opinion->errors_day_percent, day_percent);
     }
     if (worst == NULL) {
         return;

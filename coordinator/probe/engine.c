@@ -8,6 +8,7 @@
 
 #include "base/allocate.h"
 #include "base/log.h"
+#include "base/number.h"
 #include "base/text.h"
 
 enum { WATCH_INTERVAL_MS = 100, LOOKUPS_AT_ONCE = 4 };
@@ -46,10 +47,7 @@ static void note_stall(struct probe_engine *engine, uint64_t gap_ms) {
 }
 
 uint64_t probe_engine_watch(struct probe_engine *engine) {
-    uint64_t now_ms = clock_boottime_ms(engine->clock);
-    if (now_ms < engine->last_seen_ms) {
-        now_ms = engine->last_seen_ms;
-    }
+    uint64_t now_ms = larger(clock_boottime_ms(engine->clock), engine->last_seen_ms);
     uint64_t gap_ms = now_ms - engine->last_seen_ms;
     engine->last_seen_ms = now_ms;
     if (gap_ms > (uint64_t)engine->options.stall_ms + WATCH_INTERVAL_MS) {

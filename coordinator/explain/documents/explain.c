@@ -17,7 +17,6 @@
 #include "explain/documents.h"
 #include "explain/ending.h"
 #include "explain/group.h"
-#include "explain/operation.h"
 #include "explain/past.h"
 #include "explain/words.h"
 #include "sections.h"

@@ -4,7 +4,6 @@
 #include <assert.h>
 
 #include "explain/group.h"
-#include "explain/words.h"
 
 void facts_view_database(const struct facts *facts, uint32_t service, uint32_t database,
                          struct database_view *ret) {

@@ -19,7 +19,6 @@
 #include "explain/group.h"
 #include "explain/replica_set.h"
 #include "explain/dns.h"
-#include "explain/words.h"
 
 uint32_t preview_choose_destination(const struct facts *facts, uint32_t service) {
     struct policy_input own_input;
