@@ -122,6 +122,8 @@ static void fill_change(const struct state *state, uint32_t service, const struc
     const struct mongo_view *view = &execution->mongo;
     struct mongo_verdict verdict;
     ret->may_depose = execution->kind == EXECUTION_FAILOVER && !execution->hands_over;
+    ret->bars_takeover = execution->kind == EXECUTION_SWITCHOVER &&
+                         state->spec.services[service].policy.lease_ms == 0;
     switch (step->kind) {
     case STEP_FORCE:
         ret->change = DRIVER_SET_FORCE;

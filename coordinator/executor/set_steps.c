@@ -7,8 +7,6 @@
  * request had an effect. */
 #include "steps.h"
 
-#include <stdio.h>
-
 #include "base/log.h"
 #include "base/text.h"
 #include "core/pending.h"
@@ -35,9 +33,8 @@ static void on_set_read(void *context, const struct error *error,
     const char *why = "";
     enum step_action action = step_after_unfenced_read(executor_state(task->executor), service,
                                                        task->step, seen->holds, &why);
-    uint64_t again_ms = task->acted_ms + TASK_ACT_AGAIN_MS;
     if (action == ACTION_ATTEMPT && task->acted_ms != 0 &&
-        executor_now(task->executor) < again_ms) {
+        executor_now(task->executor) < task->acted_ms + TASK_ACT_AGAIN_MS) {
         (void)TEXT_COPY(task->trouble, seen->words);
         task_end(task, TASK_WAIT_MS);
         return;
@@ -51,7 +48,7 @@ static void on_set_read(void *context, const struct error *error,
         task_propose_outcome(task, service, STEP_DONE, seen->words);
         break;
     case ACTION_ATTEMPT:
-        (void)TEXT_COPY(task->trouble, seen->words);
+        (void)TEXT_COPY(task->trouble, task->obstacle[0] != '\0' ? task->obstacle : seen->words);
         task_attempt(task, service, task_act);
         break;
     case ACTION_UNKNOWN:
@@ -90,7 +87,7 @@ static void on_set_answered(void *context, const struct driver_sent *sent) {
          * has read the replica set. */
         task->acted_ms = 0;
 
-        task->delay_ms = sent->retry_now ? 0 : task->delay_ms;
+        task->delay_ms = sent->retry_ms != 0 ? sent->retry_ms : task->delay_ms;
         if (sent->asked_step_down) {
             uint32_t doublings = task->failed_handovers < 2 ? task->failed_handovers : 2;
             task->next_handover_ms =
@@ -98,12 +95,13 @@ static void on_set_answered(void *context, const struct driver_sent *sent) {
             task->failed_handovers++;
         }
         if (sent->message[0] != '\0') {
-            (void)snprintf(task->obstacle, sizeof task->obstacle, "%s", sent->message);
+            (void)TEXT_COPY(task->obstacle, sent->message);
         }
         task_end_in_trouble(task, task->obstacle);
         return;
     }
     TEST_POINT("after-reply");
+    task->obstacle[0] = '\0';
     task->delay_ms = 0;
     task_end(task, 0);
 }
@@ -119,6 +117,7 @@ static void send_to_set(struct task *task, uint32_t service, enum database_aim a
         return;
     }
     target.database.pauses_step_down = executor_now(task->executor) < task->next_handover_ms;
+    target.database.bars_takeover &= task_tried_ms(task) < BAR_TAKEOVER_MS;
     database_act(task_driver(task, service), &target.database, aim, eid,
                  task_send_until_ms(from_ms, &target), on_sent, task);
 }
@@ -247,13 +246,12 @@ bool task_waits_for_set(struct task *task, uint32_t service, const struct driver
     if (why == NULL) {
         return false;
     }
-    uint64_t tried_ms = task_tried_ms(task);
     /* Other steps are refused after SET_WAITS_MS, but the step `prefer` waits without limit. If it
      * gave up, the replica set would move its primary back to the old region when the old primary
      * returns. An adoption after a recovery doesn't give up either, because it holds nothing up. */
     bool is_patient = kind == STEP_PREFER ||
                       executor_state(task->executor)->services[service].execution.after_recovery;
-    if (!is_patient && tried_ms >= SET_WAITS_MS) {
+    if (task_tried_ms(task) >= SET_WAITS_MS && !is_patient) {
         task_propose_outcome(task, service, STEP_REFUSED, why);
     } else {
         task->delay_ms = task->delay_ms < SET_LOOKS_MS ? task->delay_ms : SET_LOOKS_MS;

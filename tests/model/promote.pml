@@ -126,6 +126,7 @@ active proctype leader() {
             :: true -> send(STEP_UP, to)
 #else
             :: primary == NOBODY -> send(STEP_UP, to)
+            :: primary != NOBODY && primary != to -> send(FREEZE, to) /* keep_primary */
             :: else -> skip
 #endif
             fi;

@@ -220,8 +220,7 @@ void mongo_op_send_once(struct mongo_op *op, const char *host, const char *datab
  * the request up. */
 static void find_stalled_writes(const struct mongo_op *op, const struct scan_member *primary,
                                 struct driver_reading *ret) {
-    struct mongo_view view;
-    mongo_op_view(op, &view);
+    struct mongo_view view = mongo_op_view(op);
     struct mongo_count count = mongo_count(&view.facts, (struct mongo_premise){0});
     if (count.data_alive < count.data_need && !scan_commits_in_its_term(primary) &&
         mongo_version_of_wire(primary->answer.hello.wire_version) >= MONGO_TERM_FIRST_VERSION) {

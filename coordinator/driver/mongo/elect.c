@@ -38,12 +38,22 @@ __attribute__((format(printf, 2, 3))) static void note_obstacle(struct mongo_op 
     va_end(arguments);
 }
 
-enum retry { RETRY_AFTER_BACK_OFF, RETRY_NOW };
-
-static void give_up_election(struct mongo_op *op, enum retry retry) {
-    struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .retry_now = retry == RETRY_NOW};
+static void give_up_election(struct mongo_op *op) {
+    struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .retry_ms = op->election.retry_ms};
     (void)TEXT_COPY(sent.message, op->election.obstacle);
     mongo_op_answer(op, &sent);
+}
+
+/* Ends an attempt while a primary outside the destination takes writes. The step `prefer` may have
+ * raised the destination's priorities, so MongoDB would soon depose that primary by itself, and
+ * roll back its last `w: 1` writes. Freezing its rivals prevents this. The freeze is short, because
+ * the primary may die, so the next attempt must come in time to renew it. */
+static void keep_primary(struct mongo_op *op, const struct mongo_view *view) {
+    if (op->target.bars_takeover) {
+        mongo_op_freeze_rivals(op);
+        op->election.retry_ms = 1000 * mongo_hold_s(&view->facts) / 4;
+    }
+    mongo_op_after_freezes(op, give_up_election);
 }
 
 /* --- what the members' answers say --- */
@@ -171,7 +181,7 @@ static void on_request_answered(void *context, const struct mongo_reply *reply) 
         /* The candidate has refused for a reason that won't go away soon, for example because
          * Noctua's user lacks a permission. So end this attempt, instead of asking again at
          * once. */
-        give_up_election(op, RETRY_AFTER_BACK_OFF);
+        give_up_election(op);
         return;
     }
     (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
@@ -190,16 +200,16 @@ static void ask_candidate(struct mongo_op *op, const char *name) {
              BCON_NEW(name, BCON_INT32(1)), on_request_answered, op);
 }
 
-/* Decides what to do when a read during the election shows the writable primary `primary`. There
+/* Decides what to do when a read during the election shows a writable primary. There
  * are three cases.
  *
  * If that primary is in the destination, the election ends with success. If it is still the old
  * primary and the move is a failover (may_depose), the election goes on, so that the candidate
  * replaces it. In any other case the election ends with failure. Returns true if the election has
  * ended. */
-static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *primary) {
-    const struct election_try *election = &op->election;
-    bool has_stayed = primary->term == election->old_term;
+static bool ends_at_primary(struct mongo_op *op, const struct mongo_view *view) {
+    const struct mongo_member *primary = &view->facts.members[view->primary];
+    bool has_stayed = primary->term == op->election.old_term;
     if (primary->region == op->target.to) {
         mongo_op_on_promoted(op);
     } else if (has_stayed && op->target.may_depose) {
@@ -208,7 +218,7 @@ static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *prim
         if (!has_stayed) {
             note_obstacle(op, "the set has elected %.120s instead", primary->host);
         }
-        give_up_election(op, RETRY_AFTER_BACK_OFF);
+        keep_primary(op, view);
     }
     return true;
 }
@@ -218,15 +228,15 @@ static bool ends_at_primary(struct mongo_op *op, const struct mongo_member *prim
 static void continue_election(void *context) {
     struct mongo_op *op = context;
     struct election_try *election = &op->election;
-    struct mongo_view view;
-    mongo_op_view(op, &view);
-    if (view.primary != NONE_INDEX && ends_at_primary(op, &view.facts.members[view.primary])) {
+    struct mongo_view view = mongo_op_view(op);
+    if (view.primary != NONE_INDEX && ends_at_primary(op, &view)) {
         return;
     }
     const struct mongo_member *candidate = mongo_find_member(&view.facts, election->candidate);
     if (candidate == NULL || !mongo_member_has_data(candidate)) {
         note_obstacle(op, "%.120s can't be promoted any more", election->candidate);
-        give_up_election(op, RETRY_NOW);
+        election->retry_ms = READ_AGAIN_MS;
+        give_up_election(op);
         return;
     }
     const struct mongo_member *other = find_possible_primary(op, &view);
@@ -259,8 +269,8 @@ static void continue_election(void *context) {
     if (has_time) {
         (void)uv_timer_start(&op->timer, on_pause_over, READ_AGAIN_MS, 0);
     } else {
-        give_up_election(op,
-                         other == NULL || other == candidate ? RETRY_NOW : RETRY_AFTER_BACK_OFF);
+        election->retry_ms = other == NULL || other == candidate ? READ_AGAIN_MS : 0;
+        give_up_election(op);
     }
 }
 
@@ -271,26 +281,24 @@ static void begin_election(struct mongo_op *op) {
 /* --- the handover --- */
 
 static void step_down(struct mongo_op *op) {
-    struct mongo_view view;
     struct mongo_verdict verdict;
-    mongo_op_view(op, &view);
+    struct mongo_view view = mongo_op_view(op);
     mongo_judge(&op->target.set, &view, op->target.to, &verdict);
     const char *primary = view.facts.members[view.primary].host;
     uint32_t wait_s = mongo_hold_s(&view.facts) / 2;
-    bson_t command = BSON_INITIALIZER;
-    BSON_APPEND_INT32(&command, "replSetStepDown", (int32_t)mongo_hold_s(&view.facts));
-    BSON_APPEND_INT32(&command, "secondaryCatchUpPeriodSecs", (int32_t)wait_s);
+    bson_t *command = BCON_NEW("replSetStepDown", BCON_INT32((int32_t)mongo_hold_s(&view.facts)));
+    BSON_APPEND_INT32(command, "secondaryCatchUpPeriodSecs", (int32_t)wait_s);
     if (verdict.data_alive < verdict.data_need) {
         /* Normally the primary steps down only when a majority has its last writes. Too few members
          * with data are alive for that, so the step-down needs `force`. Even with `force` the
          * primary first waits for the secondaries, so the candidate still gets these writes. */
-        BSON_APPEND_BOOL(&command, "force", true);
+        BSON_APPEND_BOOL(command, "force", true);
     }
     note_obstacle(op, "%.120s hasn't stepped down", primary);
     op->election.asked_step_down = true;
-    mongo_op_send_once(op, primary, "admin", &command,
+    mongo_op_send_once(op, primary, "admin", command,
                        1000 * wait_s + 3 * op->scan.target.timeout_ms, on_request_answered);
-    bson_destroy(&command);
+    bson_destroy(command);
 }
 
 static void freeze_the_others(struct mongo_op *op, const struct mongo_view *view,
@@ -329,14 +337,16 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
                           "writes until that member has caught up",
                           candidate->host, mongo_hold_s(&view->facts));
         }
-        give_up_election(op, RETRY_AFTER_BACK_OFF);
+        keep_primary(op, view);
         return;
     }
     (void)TEXT_COPY(op->election.candidate, candidate->host);
     op->election.old_term = has_primary ? view->facts.members[view->primary].term : 0;
     op->election.until_ms = now_ms(op) + (hands_over ? hold_ms : ELECTION_TRIES_MS);
-    /* End any freeze of the candidate (0 seconds). An earlier move may have frozen it, and a frozen
-     * member can't be elected. */
+    /* End any freeze of the candidate (0 seconds). An earlier attempt may have frozen it, and a
+     * frozen member can't be elected. This allows a takeover by priority during the attempt, but
+     * the thaw can't wait: a primary of MongoDB 8.0 doesn't step down while all candidates are
+     * frozen. */
     mongo_op_freeze(op, candidate->host, 0);
     if (hands_over) {
         freeze_the_others(op, view, candidate);
@@ -345,25 +355,20 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
 }
 
 void mongo_op_promote(struct mongo_op *op) {
-    struct mongo_view view;
     struct mongo_verdict verdict;
     struct error error;
-    mongo_op_view(op, &view);
+    struct mongo_view view = mongo_op_view(op);
     mongo_judge(&op->target.set, &view, op->target.to, &verdict);
     if (verdict.kind == MONGO_CASE_THERE) {
         mongo_op_on_promoted(op);
-        return;
-    }
-    if (verdict.kind != MONGO_CASE_HANDOVER && verdict.kind != MONGO_CASE_ELECTION) {
+    } else if (verdict.kind != MONGO_CASE_HANDOVER && verdict.kind != MONGO_CASE_ELECTION) {
         (void)error_set(&error, ERROR_UNAVAILABLE,
                         verdict.kind == MONGO_CASE_FORCED
                             ? "%u of %u voters answer: without a majority nobody can be elected"
                             : "no member of the region could be promoted (%u of %u voters answer)",
                         verdict.voters_alive, verdict.voters);
         mongo_op_answer_error(op, &error);
-        return;
-    }
-    if (!mongo_op_ends_too_late(op)) {
+    } else if (!mongo_op_ends_too_late(op)) {
         promote_member(op, &view, choose_candidate(op, &view, &verdict));
     }
 }

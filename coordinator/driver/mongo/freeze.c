@@ -46,14 +46,15 @@ void mongo_op_after_freezes(struct mongo_op *op, void (*next)(struct mongo_op *o
 }
 
 void mongo_op_freeze_rivals(struct mongo_op *op) {
-    struct mongo_view view;
-    mongo_op_view(op, &view);
+    struct mongo_view view = mongo_op_view(op);
     uint32_t seconds = spec_writes_config(&op->target.set) ? RIVAL_FREEZE_S : RIVAL_SHORT_FREEZE_S;
     for (uint32_t i = 0; i < view.facts.member_count && view.primary != NONE_INDEX; i++) {
         const struct mongo_member *member = &view.facts.members[i];
-        if (member->state == MONGO_SECONDARY && member->region != op->target.to &&
-            member->priority_milli > view.facts.members[view.primary].priority_milli) {
-            mongo_op_freeze(op, member->host, seconds);
+        const struct mongo_member *primary = &view.facts.members[view.primary];
+        if (member->state == MONGO_SECONDARY && member->region != primary->region &&
+            member->priority_milli > primary->priority_milli) {
+            mongo_op_freeze(op, member->host,
+                            primary->region == op->target.to ? seconds : mongo_hold_s(&view.facts));
         }
     }
 }
@@ -70,8 +71,7 @@ static void answer_unfrozen(struct mongo_op *op) {
  * leader may have frozen other members. Second, a frozen member may be rolling back now. It then
  * isn't listed as a secondary, but it could be elected after the rollback. */
 void mongo_op_thaw_rivals(struct mongo_op *op) {
-    struct mongo_view view;
-    mongo_op_view(op, &view);
+    struct mongo_view view = mongo_op_view(op);
     for (uint32_t i = 0; i < view.facts.member_count; i++) {
         const struct mongo_member *member = &view.facts.members[i];
         if (member->answers && !member->arbiter && member->region != op->target.to) {
@@ -86,9 +86,8 @@ static void answer_no_primary(struct mongo_op *op) {
 }
 
 void mongo_op_thaw_candidate(struct mongo_op *op) {
-    struct mongo_view view;
     struct mongo_verdict verdict;
-    mongo_op_view(op, &view);
+    struct mongo_view view = mongo_op_view(op);
     mongo_judge(&op->target.set, &view, op->target.to, &verdict);
     if (verdict.kind == MONGO_CASE_ELECTION) {
         mongo_op_freeze(op, view.facts.members[verdict.member].host, 0);

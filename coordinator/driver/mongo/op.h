@@ -27,6 +27,7 @@ struct election_try {
     /* The time at which this attempt is given up. A later attempt starts again from the
      * beginning. */
     uint64_t until_ms;
+    uint32_t retry_ms; /* see driver_sent.retry_ms */
     bool asked_step_down, has_stood, has_ended_catch_up;
     char obstacle[256]; /* for people: why the candidate isn't primary yet */
 };
@@ -121,13 +122,12 @@ void mongo_op_find_obstacle_to_return(const struct mongo_op *op, const struct sc
 
 /* These three functions are in promote.c, and need a finished scan.
  *
- * mongo_op_view combines the members' answers into a view of the replica set, and stores it in
- * *ret.
+ * mongo_op_view combines the members' answers into a view of the replica set.
  *
  * mongo_op_look continues a call of database_look: it reports whether the condition op->aim is met.
  * mongo_op_act continues a call of database_act: it makes one attempt to bring that condition
  * about. */
-void mongo_op_view(const struct mongo_op *op, struct mongo_view *ret);
+struct mongo_view mongo_op_view(const struct mongo_op *op);
 void mongo_op_look(struct mongo_op *op);
 void mongo_op_act(struct mongo_op *op);
 /* Call this when the destination has a writable primary. The function first freezes the secondaries
@@ -147,9 +147,10 @@ void mongo_op_promote(struct mongo_op *op);
  * function runs `next` when all of the requests have ended. */
 void mongo_op_freeze(struct mongo_op *op, const char *host, uint32_t seconds);
 void mongo_op_after_freezes(struct mongo_op *op, void (*next)(struct mongo_op *op));
-/* Freezes the new primary's rivals: the secondaries outside the destination that have a higher
- * priority than the new primary. Without the freeze, MongoDB would make a rival primary after about
- * ten seconds. That danger ends when the move's step `prefer` has changed the priorities. */
+/* Freezes the primary's rivals: the secondaries in other regions that have a higher priority.
+ * Without the freeze, MongoDB would make a rival primary after about ten seconds. If the primary is
+ * in the destination, the freeze must last until the step `prefer` has changed the priorities. If
+ * the primary has yet to step down, the freeze lasts only for mongo_hold_s. */
 void mongo_op_freeze_rivals(struct mongo_op *op);
 /* Ends the freezes of the members outside the destination, so that they can be elected again. Then
  * ends the operation. */

@@ -137,11 +137,13 @@ void mongo_op_look(struct mongo_op *op) {
     find_write(op, primary);
 }
 
-void mongo_op_view(const struct mongo_op *op, struct mongo_view *ret) {
+struct mongo_view mongo_op_view(const struct mongo_op *op) {
+    struct mongo_view view;
     struct mongo_facts facts;
     uint64_t now_ms = clock_boottime_ms(op->driver->options.clock);
     replica_set_facts(&op->scan.set, now_ms, &facts);
-    mongo_view_of(&facts, now_ms - op->scan.start_ms, ret);
+    mongo_view_of(&facts, now_ms - op->scan.start_ms, &view);
+    return view;
 }
 
 static void on_write_reply(void *context, const struct mongo_reply *reply) {

@@ -125,3 +125,23 @@ def test_only_a_failover_deposes_a_primary_that_refuses_to_step_down(bare_group,
         bare_group.wait_for_end(60)
         bare_group.ctl("failover", "nocturnal", "--to", WEST, "--yes", "--wait", "45", timeout=60)
         assert region_of_primary(replica_set) == WEST
+
+
+@pytest.mark.slow
+def test_no_takeover_by_priority_follows_a_failed_step_down(bare_group, tmp_path):
+    """`prefer` has raised the candidate's priority, so after one election timeout MongoDB would elect it against the
+    working primary. Nobody writes here, because the candidate then wins every such election. The denied command stands
+    for any failed step-down; a role that really lacks the privilege can't freeze a member either."""
+    with mongod.running(tmp_path / "set", "world-4.4", THREE, election_ms=5000, priorities=[2, 1, 1],
+                        far=True) as replica_set:
+        adopt_far(bare_group, replica_set, "")
+        term = term_of(replica_set)
+        replica_set.members[0].do(denied="replSetStepDown")
+        bare_group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
+        noctua.wait_until(lambda: "give Noctua's user the role" in bare_group.ctl("status", "nocturnal").stdout, 30,
+                          "status says why the move waits")
+        time.sleep(7)  # past the takeover, and before the next step-down thaws the candidate
+        assert region_of_primary(replica_set) == EAST and term_of(replica_set) == term
+        replica_set.members[0].do(denied="")
+        assert bare_group.wait_for_end(60)["result"] == "done"
+        assert region_of_primary(replica_set) == WEST

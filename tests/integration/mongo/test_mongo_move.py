@@ -536,7 +536,7 @@ def test_without_a_write_check(bare_group, replica_set):
 def test_least_privileges(bare_group, tmp_path, version):
     """SCRAM, and a role that may do nothing else: adopted, moved, left alone again.
 
-    The set has MongoDB's default election timeout. On a busy machine, the step-down can outlast a shorter one, and
+    The set has MongoDB's default election timeout. On a busy machine, Noctua's requests can outlast a shorter one, and
     MongoDB's own takeover then rolls `w: 1` writes back (docs/topics/mongodb.md, "What may be lost")."""
     for node in bare_group.nodes.values():
         (node.directory / "secrets" / "mongo").write_text(f"noctua:{PASSWORD}\n")

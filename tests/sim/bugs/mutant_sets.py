@@ -38,8 +38,8 @@ SET_MUTANTS = {
     "long-step-down": Mutant(
         "a handover keeps members out of elections for a minute",
         ["a step-down costs one election at most (35)"],
-        [("coordinator/driver/mongo/elect.c", '"replSetStepDown", (int32_t)mongo_hold_s(&view.facts));',
-          '"replSetStepDown", 60);'),
+        [("coordinator/driver/mongo/elect.c", '"replSetStepDown", BCON_INT32((int32_t)mongo_hold_s(&view.facts)));',
+          '"replSetStepDown", BCON_INT32(60));'),
          ("coordinator/driver/mongo/elect.c", "member->host, mongo_hold_s(&view->facts));", "member->host, 60);")],
         options=("--set", "--with", "steer-primary", "--without", "majority-lost"),
     ),

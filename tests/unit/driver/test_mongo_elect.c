@@ -28,7 +28,7 @@ struct mongo_client {
     int32_t step_down_refusal; /* the server's code; 0: the primary steps down */
     uint32_t heir;             /* to whom the primary hands over in spite of a freeze */
     uint32_t elections_to_lose;
-    bool pauses_step_down;
+    bool pauses_step_down, allows_takeover;
     char requests[512];
 };
 
@@ -191,6 +191,7 @@ static const char *promote(bool may_depose) {
     driver = mongo_driver_create(&options);
     target.may_depose = may_depose;
     target.pauses_step_down = set.pauses_step_down;
+    target.bars_takeover = !may_depose && !set.allows_takeover;
     set.requests[0] = '\0';
     sent = (struct driver_sent){.reply = DRIVER_REPLY_UNKNOWN};
     database_act(driver, &target, DATABASE_PROMOTED, "svc/1.2/1", UINT64_MAX, on_sent, NULL);
@@ -257,7 +258,7 @@ TEST(test_a_switchover_deposes_no_primary, set_up) {
     set.step_down_refusal = 262;
     assert_string_equal(promote(false), FREEZES "StepDown 10 m0");
     assert_string_equal(sent.message, "m0:1: refused (262)");
-    assert_true(sent.asked_step_down && !sent.retry_now);
+    assert_true(sent.asked_step_down && sent.retry_ms > 1000);
     assert_string_equal(promote(true), FREEZES "StepDown 10 m0, StepUp 1 m2");
 }
 
@@ -273,8 +274,36 @@ TEST(test_a_switchover_deposes_no_primary_that_only_the_members_hear, set_up) {
 TEST(test_no_step_down_in_the_pause_after_a_failed_one, set_up) {
     set.pauses_step_down = true;
     assert_string_equal(promote(false), "");
-    assert_false(sent.asked_step_down || sent.retry_now);
+    assert_false(sent.asked_step_down || sent.retry_ms <= 1000);
     assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
+}
+
+/* MongoDB's takeover by priority would depose the primary while it takes writes. */
+TEST(test_a_waiting_switchover_keeps_the_preferred_members_frozen, set_up) {
+    set.members[2].priority = 11;
+    set.members[3].priority = 10;
+    set.step_down_refusal = 262;
+    assert_string_equal(promote(false), FREEZES "StepDown 10 m0, Freeze 10 m2, Freeze 10 m3");
+    assert_in_range(sent.retry_ms, 1000, 5000);
+
+    set.pauses_step_down = true;
+    set.election_timeout_ms = 2000;
+    assert_string_equal(promote(false), "Freeze 2 m2, Freeze 2 m3");
+    assert_in_range(sent.retry_ms, 200, 1000);
+
+    set.pauses_step_down = false;
+    set.members[2].behind_s = set.members[3].behind_s = 11;
+    assert_string_equal(promote(false), "Freeze 2 m2, Freeze 2 m3");
+    assert_string_equal(promote(true), "");
+    set.allows_takeover = true;
+    assert_string_equal(promote(false), "");
+    assert_int_equal(sent.retry_ms, 0);
+
+    set.allows_takeover = false;
+    set.members[2].behind_s = set.members[3].behind_s = 0;
+    set.pauses_step_down = true;
+    silence_the_east();
+    assert_true(text_starts_with(promote(false), "Freeze 0 m2, StepUp 1 m2"));
 }
 
 TEST(test_a_switchover_deposes_no_heir, set_up) {
@@ -303,7 +332,7 @@ TEST(test_a_lost_election_is_repeated_at_once, set_up) {
     set.elections_to_lose = 1000;
     (void)promote(true);
     assert_int_equal(sent.reply, DRIVER_REPLY_REFUSED);
-    assert_true(sent.retry_now);
+    assert_in_range(sent.retry_ms, 1, 100);
 }
 
 TEST(test_a_stale_candidate_does_not_stand, set_up) {

@@ -202,6 +202,7 @@ static void database_acts(struct driver *driver, const struct database_target *t
     struct played_request *request =
         ask_to_act(driver, target->service, eid, deadline_boottime_ms, on_sent, context);
     request->aim = aim;
+    request->bars_takeover = target->bars_takeover;
     request->pauses_step_down = target->pauses_step_down;
 }
 
@@ -344,7 +345,7 @@ bool scene_land(struct scene *scene, const struct played_request *request) {
 
 void scene_reply(struct scene *scene, struct played_request *request, enum driver_reply reply,
                  const char *words) {
-    struct driver_sent sent = {.reply = reply};
+    struct driver_sent sent = {.reply = reply, .retry_ms = scene->retry_ms};
     sent.asked_step_down = scene->asks_step_down && !request->pauses_step_down;
     sent.for_good = reply == DRIVER_REPLY_REFUSED && scene->refuses_for_good;
     take_out(scene, request);

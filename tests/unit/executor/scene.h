@@ -34,7 +34,7 @@ struct played_target {
 struct played_request {
     bool is_send;          /* or an act */
     enum database_aim aim; /* of an act on a replica set */
-    bool pauses_step_down;
+    bool pauses_step_down, bars_takeover;
     struct played_target *target;
     char change_id[DRIVER_CHANGE_ID_MAX]; /* read: whose sync is asked */
     bool expects_fence, leaves_fence, has_state;
@@ -88,6 +88,7 @@ struct scene {
     uint32_t reads, sends; /* ever asked for */
     bool holds_background; /* else a background read of a zone fails at once, uncounted */
     bool asks_step_down;   /* an act that is refused has asked a primary to step down */
+    uint32_t retry_ms;     /* what each reply asks for */
     bool refuses_for_good; /* what is refused, is for what it says */
 };
 

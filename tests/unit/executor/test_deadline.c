@@ -108,6 +108,68 @@ TEST(test_no_thaw_spoils_a_handover) {
     scene_close(&scene);
 }
 
+TEST(test_freezes_are_renewed_in_time_but_not_for_ever) {
+    static struct scene scene;
+    open_intended(&scene, STEP_PROMOTE, 1000);
+    scene.retry_ms = 2500;
+    group_service(&scene.group)->execution.kind = EXECUTION_SWITCHOVER;
+    scene.group.state->spec.services[0].policy.lease_ms = 0;
+    scene_commit(&scene, COMMAND_ATTEMPT);
+    for (uint32_t waited_ms = 0; waited_ms < 100000; waited_ms += scene.retry_ms) {
+        assert_true(scene_send(&scene)->bars_takeover);
+        scene_reply(&scene, scene_send(&scene), DRIVER_REPLY_REFUSED, "no step-down");
+        scene_pass_ms(&scene, scene.retry_ms);
+        scene_turn(&scene);
+        scene_show(&scene, scene_read(&scene), false);
+        scene_commit(&scene, COMMAND_ATTEMPT);
+        assert_string_equal(executor_trouble(scene.executor, scene.group.state->services[0].name,
+                                             place_of(&scene, STEP_PROMOTE)),
+                            "no step-down");
+    }
+    assert_false(scene_send(&scene)->bars_takeover);
+    scene_close(&scene);
+}
+
+/* The rows are a switchover with a lease, a failover, and an undo. */
+TEST(test_a_takeover_is_not_barred_if_users_may_be_waiting_for_it) {
+    static const struct {
+        enum execution_kind kind;
+        bool hands_over;
+        uint32_t lease_ms;
+    } table[] = {{EXECUTION_SWITCHOVER, false, 10000},
+                 {EXECUTION_FAILOVER, false, 0},
+                 {EXECUTION_FAILOVER, true, 0}};
+    static struct scene scene;
+    for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {
+        open_intended(&scene, STEP_PROMOTE, 1000);
+        group_service(&scene.group)->execution.kind = table[i].kind;
+        group_service(&scene.group)->execution.hands_over = table[i].hands_over;
+        scene.group.state->spec.services[0].policy.lease_ms = table[i].lease_ms;
+        scene_commit(&scene, COMMAND_ATTEMPT);
+        assert_false(scene_send(&scene)->bars_takeover);
+        scene_close(&scene);
+    }
+}
+
+TEST(test_a_refusal_is_forgotten_once_a_request_is_accepted) {
+    static struct scene scene;
+    open_intended(&scene, STEP_PROMOTE, 1000);
+    scene.change_count = 1;
+    scene_commit(&scene, COMMAND_ATTEMPT);
+    for (int i = 0; i < 2; i++) {
+        scene_reply(&scene, scene_send(&scene),
+                    i == 0 ? DRIVER_REPLY_REFUSED : DRIVER_REPLY_ACCEPTED, "denied");
+        scene_pass_ms(&scene, 8000);
+        scene_turn(&scene);
+        scene_show(&scene, scene_read(&scene), false);
+        scene_commit(&scene, COMMAND_ATTEMPT);
+    }
+    assert_string_equal(executor_trouble(scene.executor, scene.group.state->services[0].name,
+                                         place_of(&scene, STEP_PROMOTE)),
+                        "");
+    scene_close(&scene);
+}
+
 /* Each failed handover has stopped the writes. In the pause, `status` keeps the reason. */
 TEST(test_handovers_that_fail_become_rarer) {
     static const uint64_t pauses_ms[] = {10000, 20000, 40000, 40000};

@@ -106,10 +106,10 @@ struct driver_sent {
     bool for_good;
     /* Zones only: true if the provider says that this node may not make the change. */
     bool is_denied;
-    /* True if the executor should try again without a pause. The driver sets this field only while
-     * it promotes a member of a replica set, if that member wasn't elected but may win the next
-     * election. */
-    bool retry_now;
+    /* The longest pause before the next attempt, or 0 for the usual back-off. The driver sets this
+     * field only while it promotes a member of a replica set: if that member may win the next
+     * election, or if freezes must be renewed. */
+    uint32_t retry_ms;
     /* Only for the promotion of a database member: the driver asked the old primary to step down,
      * which may have stopped writes for a while. */
     bool asked_step_down;

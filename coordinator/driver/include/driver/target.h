@@ -88,6 +88,9 @@ struct database_target {
      * driver then doesn't ask the primary to step down again. Each such request may block the
      * application's writes, so this pause lets the primary accept writes between the attempts. */
     bool pauses_step_down;
+    /* If true, the driver keeps MongoDB from deposing the primary by priority. Only a switchover
+     * without a lease does so. In other moves, users may be waiting for the new primary. */
+    bool bars_takeover;
 };
 
 /* One of a service's capacities, in one region. */
