@@ -56,8 +56,6 @@ void policy_cite(const struct state *state, const struct policy_input *input, ui
                  struct citations *ret);
 
 /* --- verdict/gates.c --- */
-/* Counts the services, other than this one, that are active in the region or are moving there. */
-uint32_t services_at_region(const struct state *state, uint32_t service, uint32_t region);
 /* Whether the region can take this service too, without exceeding its `max_active`. */
 bool destination_has_room(const struct state *state, uint32_t service, uint32_t region);
 bool destination_is_healthy(const struct state *state, uint32_t service, uint32_t region);
@@ -83,7 +81,8 @@ void bounds_note_end(struct state *state, uint32_t service);
 bool bounds_exempt_move(const struct state *state, uint32_t service);
 /* Whether FRUITLESS_MAX cut-overs were given up within the last hour. */
 bool bounds_were_fruitless(const struct state *state, uint32_t service);
-/* Returns the time until which those cut-overs forbid another, or 0. */
+/* Returns the time until which those cut-overs forbid another, or 0. If the users' region is down,
+ * the time assumes that it stays down. */
 uint64_t bounds_fruitless_end_ms(const struct state *state, uint32_t service);
 /* Counts the latest automatic moves to the region that were given up because a step had failed. A
  * success ends the count, and so does a person's move there, or an hour without such a move before

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "apply/apply.h"
-#include "base/text.h"
 #include "core/capacity.h"
 #include "core/clocks.h"
 #include "core/level4_moves.h"
@@ -31,7 +30,8 @@ bool destination_has_values(const struct state *state, uint32_t service, uint32_
     return true;
 }
 
-uint32_t services_at_region(const struct state *state, uint32_t service, uint32_t region) {
+/* Counts the services, other than this one, that are active in the region or are moving there. */
+static uint32_t services_at_region(const struct state *state, uint32_t service, uint32_t region) {
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *other = &state->services[s];

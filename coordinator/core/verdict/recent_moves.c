@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "apply/apply.h"
+#include "base/number.h"
 #include "base/text.h"
 #include "core/level4_moves.h"
 #include "core/move.h"
@@ -95,14 +96,19 @@ uint64_t bounds_fruitless_end_ms(const struct state *state, uint32_t service) {
         return 0;
     }
     uint64_t end_ms = s->fruitless_ms[FRUITLESS_MAX - 1] + FRUITLESS_WINDOW_MS;
-    if (standing_of(state, service, move_users_region(s)) != STANDING_DEAD) {
+    enum standing standing = standing_of(state, service, move_users_region(s));
+    if (standing_is_alive(standing)) {
         return end_ms;
     }
-    uint64_t since_ms =
-        s->fruitless_ms[0] > s->suspect.since_ms ? s->fruitless_ms[0] : s->suspect.since_ms;
-    uint64_t dead_ms = since_ms + FRUITLESS_DEAD_FACTOR *
-                                      (uint64_t)state->spec.services[service].policy.confirm_ms;
-    dead_ms = s->ruling.retry_ms > dead_ms ? s->ruling.retry_ms : dead_ms;
+    uint64_t confirm_ms = state->spec.services[service].policy.confirm_ms;
+    /* The rule's wait begins when the region counts as dead. Until then, pages need the earliest
+     * end of that wait. This time is always in the future, so the bound still holds the move. */
+    uint64_t wait_ms = (s->ruling.has_come_back ? 2 : 1) * (FRUITLESS_DEAD_FACTOR - 1) * confirm_ms;
+    uint64_t earliest_ms =
+        larger(s->suspect.since_ms + confirm_ms, state->time_ms) + larger(wait_ms, 1000);
+    uint64_t since_ms = larger(s->fruitless_ms[0], s->suspect.since_ms);
+    uint64_t dead_ms = larger(since_ms + FRUITLESS_DEAD_FACTOR * confirm_ms,
+                              standing == STANDING_DEAD ? s->ruling.retry_ms : earliest_ms);
     return dead_ms < end_ms ? dead_ms : end_ms;
 }
 

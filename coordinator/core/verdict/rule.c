@@ -246,7 +246,7 @@ static uint64_t find_trial_ms(const struct judging *j) {
  * ended without moving the users. The wait begins when the users' region counts as dead, and is
  * cancelled if the region recovers. It lasts three times `confirm`, so the region is down for four
  * times `confirm` in all. If the region stayed dead through an earlier wait and then recovered
- * after all (`has_come_back`), the wait lasts six times `confirm` instead. */
+ * after all (`has_come_back`), the wait lasts six times `confirm` instead, until users move. */
 static void note_backoff(const struct judging *j) {
     const struct situation *is = j->is;
     const struct ruling *last = is->last;
@@ -254,9 +254,8 @@ static void note_backoff(const struct judging *j) {
         return;
     }
     bool have_moved = last->epoch != 0 && last->users != is->users;
-    bool has_come_back =
-        !have_moved && !j->is_lost && last->retry_ms != 0 && is->now_ms >= last->retry_ms;
-    j->ruling->has_come_back = last->has_come_back || has_come_back;
+    bool has_come_back = !j->is_lost && last->retry_ms != 0 && is->now_ms >= last->retry_ms;
+    j->ruling->has_come_back = !have_moved && (last->has_come_back || has_come_back);
     uint64_t wait_ms = (j->ruling->has_come_back ? 2 : 1) * (LONG_WAIT - 1) * is->confirm_ms;
     uint64_t retry_ms = at_most(j, last->retry_ms != 0 ? last->retry_ms : RULING_UNDATED, wait_ms);
     j->ruling->retry_ms = j->is_lost ? retry_ms : 0;
@@ -392,6 +391,8 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
     const struct region_facts *region = &is->regions[r];
     bool is_new_try = !is_destination(j, r);
     bool is_undo = is_destination(j, is->users);
+    bool has_retried = j->ruling->retry_ms != 0 && is->fruitless_ms > j->ruling->retry_ms;
+    bool waits_for_dns = j->ruling->has_come_back || has_retried;
     /* Here `confirm` counts towards CHANCE_MS, because a needless undo costs users much time. */
     bool may_be_alive = is->now_ms + is->confirm_ms < j->ruling->certain_ms && !is->cannot_return;
     bool is_accepted = !is_new_try && (j->ruling->waived & REASON_BIT(why_unsteady(j, r))) != 0;
@@ -407,7 +408,11 @@ static uint32_t find_lacks(const struct judging *j, uint32_t r) {
         {why_unsteady(j, r), !is_up},
         {REASON_DOUBTED, is_new_try && j->ruling->regions[r].doubted_ms != 0},
         {REASON_FRUITLESS, is_new_try && j->move->mover != MOVER_NONE && is->is_bounded},
-        {REASON_NO_DNS, !region->can_get_users && is_new_try && is->was_fruitless},
+        /* While DNS can't be changed, a cut-over helps only the users behind load balancers that
+         * poll the nodes, and harms the others each time that their region recovers. So require DNS
+         * if, since the wait in note_backoff ended, that region has recovered or two more cut-overs
+         * were fruitless. The second case stops endless tries of a destination that flaps. */
+        {REASON_NO_DNS, !region->can_get_users && is_new_try && waits_for_dns},
         /* The remaining rows apply while the users' present region can still serve them: don't
          * disturb the users for the sake of a region that can't serve them better. REASON_FAILED
          * also applies during an undo, so that the undo isn't replaced by a move to a region where

@@ -510,6 +510,7 @@ void situation_read(const struct state *state, const struct policy_input *input,
     ret->had_errors = errors_are_seen(state, service, ret->users);
     ret->approved = s->suspect.approved ? s->suspect.approved_to : NONE_INDEX;
     ret->was_fruitless = bounds_were_fruitless(state, service);
+    ret->fruitless_ms = s->fruitless_ms[FRUITLESS_MAX - 1];
     ret->is_bounded = state->time_ms < bounds_fruitless_end_ms(state, service);
     bool has_stopped = execution->result == RESULT_STOPPED && s->ruling.epoch == execution->epoch;
     ret->stopped_at = has_stopped && move_has_cut_over(execution) ? execution->to : NONE_INDEX;

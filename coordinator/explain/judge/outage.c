@@ -356,13 +356,18 @@ static void say_no_destination(struct reasons *reasons) {
     (void)policy_choose_destination(state, facts_policy_input(reasons->facts, &own), service,
                                     why_not);
     uint32_t count = reasons->count;
+    /* DNS holds up a move out of a dead region only after fruitless cut-overs. */
+    const struct ruling *ruling = &reasons->service->ruling;
+    bool has_died_again = ruling->has_come_back && !errors_are_the_reason(state, service);
+    bool lacks_dns = false;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const char *name = state->spec.regions[r].name;
         struct outage standby;
         gather_opinions(reasons->facts, service, r, &standby);
-        uint32_t lack = reasons->service->ruling.regions[r].lack;
+        uint32_t lack = ruling->regions[r].lack;
         if (lack >= REASON_NO_DNS || lack == REASON_NOT_STARTED) {
             concern_say(next_reason(reasons), "%s %s", name, reason_text(lack));
+            lacks_dns = lacks_dns || lack == REASON_NO_DNS;
         } else if (why_not[r] == GATE_TARGET_HEALTHY && looks_down(&standby)) {
             outage_say_down(reasons->facts, &standby, next_reason(reasons));
             concern_say(reasons->text, ", too");
@@ -383,6 +388,9 @@ static void say_no_destination(struct reasons *reasons) {
     }
     if (reasons->count == count) {
         concern_say(next_reason(reasons), "the spec names no other region");
+    } else if (lacks_dns && (ruling->retry_ms != 0 || has_died_again)) {
+        concern_say(next_reason(reasons), "after several tries, Noctua waits up to an hour for "
+                                          "DNS; a manual move helps only polling load balancers");
     }
 }
 

@@ -376,8 +376,13 @@ RULE_MUTANTS = {
         "        (void)note_doubt;\n",
     ),
     "fruitless-without-dns": clause(
-        "after two fruitless cut-overs, another begins although users can't follow",
-        "!region->can_get_users && is_new_try && is->was_fruitless}",
-        "false}",
+        "a region that keeps coming back is left again and again, although users can't follow",
+        "j->ruling->has_come_back || has_retried;",
+        "has_retried;",
+    ),
+    "retries-without-dns": clause(
+        "a destination that flaps is tried again and again, although users can't follow",
+        "j->ruling->has_come_back || has_retried;",
+        "j->ruling->has_come_back || (has_retried && false);",
     ),
 }

@@ -617,16 +617,50 @@ TEST(test_a_region_is_on_trial_until_it_has_answered_its_new_users) {
     assert_int_equal(ruling.trial_ms, 0);
 }
 
-TEST(test_after_two_fruitless_cut_overs_a_new_try_needs_time_and_dns) {
+TEST(test_after_two_fruitless_cut_overs_a_new_try_needs_time) {
     begin(MOVER_NOCTUA, STANDING_DEAD);
     is.was_fruitless = is.is_bounded = true;
     EXPECT(WEST, ALL, NONE);
     set_standing(WEST, STANDING_DEAD);
     EXPECT(EAST, PREPARING, DOWN);
-    is.is_bounded = is.regions[NORTH].can_get_users = false;
-    EXPECT(EAST, PREPARING, DOWN);
-    is.regions[NORTH].can_get_users = true;
+    is.is_bounded = false;
     EXPECT(NORTH, PREPARING, DOWN);
+}
+
+/* Load balancers that poll the nodes follow a move without DNS. */
+TEST(test_a_region_that_stays_dead_is_left_without_dns_unless_it_keeps_coming_back) {
+    enum reason lacks[REGION_MAX];
+    begin_between_two(MOVER_NONE, STANDING_DEAD);
+    is.was_fruitless = true;
+    is.regions[WEST].can_get_users = false;
+    judge();
+    pass(3 * is.confirm_ms);
+    assert_int_equal(rule_choose(&is, lacks), WEST);
+
+    set_standing(EAST, STANDING_WELL);
+    judge();
+    set_standing(EAST, STANDING_DEAD);
+    judge();
+    pass(HOUR_MS / 2);
+    assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
+    assert_int_equal(lacks[WEST], REASON_NO_DNS);
+}
+
+TEST(test_a_region_that_stays_dead_gets_only_two_more_cut_overs_without_dns) {
+    enum reason lacks[REGION_MAX];
+    begin_between_two(MOVER_NONE, STANDING_DEAD);
+    is.was_fruitless = true;
+    is.fruitless_ms = is.now_ms;
+    is.regions[WEST].can_get_users = false;
+    judge();
+    pass(HOUR_MS / 2);
+    assert_int_equal(rule_choose(&is, lacks), WEST);
+
+    is.fruitless_ms = is.now_ms;
+    assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
+    assert_int_equal(lacks[WEST], REASON_NO_DNS);
+    is.regions[WEST].can_get_users = true;
+    assert_int_equal(rule_choose(&is, lacks), WEST);
 }
 
 TEST(test_after_two_fruitless_cut_overs_a_destination_must_stay_up_for_longer) {
@@ -650,6 +684,18 @@ TEST(test_a_third_cut_over_that_moves_the_users_is_no_comeback) {
     judge();
     is.users = WEST;
     pass(HOUR_MS / 2);
+    assert_false(ruling.has_come_back);
+}
+
+TEST(test_a_comeback_is_not_held_against_the_users_next_region) {
+    begin(MOVER_NOCTUA, STANDING_DEAD);
+    is.was_fruitless = true;
+    judge();
+    set_standing(EAST, STANDING_WELL);
+    pass(HOUR_MS / 2);
+    assert_true(ruling.has_come_back);
+    is.users = WEST;
+    judge();
     assert_false(ruling.has_come_back);
 }
 

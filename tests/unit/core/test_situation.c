@@ -285,3 +285,16 @@ TEST(test_a_step_at_the_set_that_never_ends_counts_as_failed, PLAY) {
     assert_true(play_lead(group, 15));
     assert_int_equal(group_execution(group)->turn, TURN_UNDO);
 }
+
+TEST(test_the_rule_learns_when_the_earlier_of_two_fruitless_cut_overs_ended, PLAY) {
+    struct group *group = play_open(WITH_RUNBOOK | WITH_MORE_REGIONS);
+    play_failover(group);
+    (void)play_begin_run(group);
+    assert_int_equal(play_turn(group, NORTH), CORE_OK);
+    uint64_t earlier_ms = group->state->time_ms;
+    (void)play_begin_run(group);
+    assert_false(play_lead(group, 3));
+    assert_int_equal(play_turn(group, SOUTH), CORE_OK);
+    assert_true(group->state->time_ms > earlier_ms);
+    assert_int_equal(read_facts(group)->fruitless_ms, earlier_ms);
+}

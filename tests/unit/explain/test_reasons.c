@@ -404,6 +404,45 @@ TEST(test_fruitless_cut_overs_are_named, TOLD) {
     expect_said(document_status, "summary", "because two cut-overs were given up");
 }
 
+static void kill_east_after_two_fruitless_cut_overs(void) {
+    played = play_open(0);
+    group_service(played)->fruitless_ms[0] = played->wall_ms;
+    group_service(played)->fruitless_ms[1] = played->wall_ms;
+    play_vote(played, EAST, OPINION_DOWN);
+    assert_false(play_lead(played, 5));
+}
+
+TEST(test_the_first_page_after_fruitless_cut_overs_names_the_time_of_the_move, TOLD) {
+    kill_east_after_two_fruitless_cut_overs();
+    uint64_t wait_s = (policy_flapping_end_ms(played->state, 0) - played->wall_ms) / 1000;
+    assert_in_range(wait_s, 3 * CONFIRM_S, 4 * CONFIRM_S);
+    assert_false(play_lead(played, (uint32_t)wait_s - 1));
+    assert_true(play_lead(played, 10));
+}
+
+TEST(test_the_person_learns_that_noctua_has_stopped_trying_without_dns, TOLD) {
+    kill_east_after_two_fruitless_cut_overs();
+    played->input.readings[0].zones_fail = true;
+    group_service(played)->ruling.has_come_back = true;
+    assert_false(play_lead(played, 2));
+    expect_said(document_status, "summary", "Noctua waits up to an hour for DNS");
+    uint64_t wait_s = (policy_flapping_end_ms(played->state, 0) - played->wall_ms) / 1000;
+    assert_in_range(wait_s, 6 * CONFIRM_S, 7 * CONFIRM_S);
+    assert_false(play_lead(played, 10 * CONFIRM_S));
+    expect_said(document_status, "summary", "Noctua waits up to an hour for DNS");
+}
+
+TEST(test_a_ruling_from_before_the_death_is_not_told_as_several_tries, TOLD) {
+    played = play_open(0);
+    play_vote(played, EAST, OPINION_DOWN);
+    play_vote(played, WEST, OPINION_DOWN);
+    assert_false(play_lead(played, 5));
+    /* The rule found this while the home region only had errors. */
+    group_service(played)->ruling.regions[WEST].lack = REASON_NO_DNS;
+    expect_said(document_status, "summary", reason_text(REASON_NO_DNS));
+    assert_null(strstr(json_string_value(at("summary")), "several tries"));
+}
+
 TEST(test_a_failed_runbook_does_not_hide_an_open_failover, TOLD) {
     played = play_open(WITH_RUNBOOK);
     play_failover(played);

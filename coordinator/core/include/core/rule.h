@@ -147,6 +147,7 @@ struct situation {
     /* `was_fruitless`: two cut-overs have ended within the last hour without moving the users.
      * `is_bounded`: for that reason, state_apply would refuse to begin another cut-over now. */
     bool was_fruitless, is_bounded;
+    uint64_t fruitless_ms; /* when the earlier of the last two such cut-overs ended */
 
     /* The regions that may serve, in the spec's order. */
     uint32_t order[REGION_MAX], order_count;

@@ -97,7 +97,9 @@ struct ruling {
     /* After two cut-overs that moved no users, the next one must wait. `retry_ms` is the time at
      * which it may begin, provided that the region to which users are sent remains unable to serve
      * (`is_lost`); it is 0 if there is no such wait. `has_come_back` says that this region has once
-     * recovered after such a wait had run out, which makes later waits longer. */
+     * recovered after such a wait had run out, which makes later waits longer, and rules out a
+     * cut-over while DNS can't be changed. `retry_ms` stays set after it has passed, so that the
+     * rule can tell which cut-overs came after the wait. */
     uint64_t retry_ms;
     bool has_come_back;
     /* `suspect_index` is the log index that opened the current confirm window, or 0. `chosen` has
