@@ -11,7 +11,9 @@ every other place reaches over its direct link.
 """
 
 import concurrent.futures
+import contextlib
 import ctypes
+import fcntl
 import itertools
 import os
 import socket
@@ -25,6 +27,7 @@ PLACES = [OUTSIDE, *noctua.REGIONS]
 PAIRS = list(itertools.combinations(noctua.REGIONS, 2))
 HOSTS = {**noctua.ADDRESSES, noctua.REGIONS[2]: "192.0.2.3", OUTSIDE: "192.0.2.4"}
 CLONE_NEWNET = 0x40000000
+PIPE_BYTES = 1 << 20  # room for 256 packets
 
 RULES = """
 table ip noctua {
@@ -80,6 +83,16 @@ def address(place, towards):
     return f"198.18.{10 * min(own, other) + max(own, other)}.{own + 1}"
 
 
+@contextlib.contextmanager
+def packet_pipe():
+    """Each read returns one whole packet. With the pipes of `dpipe`, a backlog splits packets between two reads, and
+    the link can then lose its framing."""
+    reader, writer = os.pipe2(os.O_DIRECT | os.O_CLOEXEC)
+    with open(reader, "rb"), open(writer, "wb"):
+        fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
+        yield reader, writer
+
+
 class Network:
     """Needs a network namespace and a /run of its own: `run` provides both. In each namespace, an interface has
     the name of the place that it leads to."""
@@ -104,15 +117,26 @@ class Network:
             system(*inside(place), "sysctl", "-q", *SETTINGS)
 
     def _lay_wire(self, pair):
-        """A TAP device in each of two regions, and wirefilter between the devices."""
-        plugs = []
-        for own, other in (pair, pair[::-1]):
-            system(*inside(own), "ip", "tuntap", "add", "dev", other, "mode", "tap")
-            plugs.append([*inside(own), "vde_plug", f"tap://{other}"])
-        wire = ["wirefilter", "-M", self._console(pair), "-d", self.round_trips_ms[pair] / 2]
-        process = noctua.Process("wire", ["dpipe", *plugs[0], "=", *wire, "=", *plugs[1]], self.directory / "wires.log")
-        process.start()
-        noctua.wait_until(self._console(pair).exists, 30, f"wirefilter starts: see {process.log}")
+        """A TAP device in each of two regions, and wirefilter between the devices. The programs end with the run's
+        namespaces."""
+        with contextlib.ExitStack() as opened:
+            log = opened.enter_context(open(self.directory / "wires.log", "ab"))
+            ends = []
+            for own, other in (pair, pair[::-1]):
+                system(*inside(own), "ip", "tuntap", "add", "dev", other, "mode", "tap")
+                from_plug, to_wire = opened.enter_context(packet_pipe())
+                from_wire, to_plug = opened.enter_context(packet_pipe())
+                # A full pipe drops packets, as a router would. Otherwise a bulk transfer can leave both programs
+                # blocked for ever, each writing to the other.
+                os.set_blocking(to_plug, False)
+                subprocess.Popen([*inside(own), "vde_plug", f"tap://{other}"],
+                                 stdin=from_wire, stdout=to_wire, stderr=log)
+                ends += [from_plug, to_plug]
+            from_left, to_left, from_right, to_right = ends
+            subprocess.Popen(["wirefilter", "-M", self._console(pair), "-d", str(self.round_trips_ms[pair] / 2)],
+                             stdin=from_left, stdout=to_left, stderr=log, pass_fds=[from_right, to_right],
+                             env={**os.environ, "ALTERNATE_STDIN": str(from_right), "ALTERNATE_STDOUT": str(to_right)})
+        noctua.wait_until(self._console(pair).exists, 30, f"wirefilter starts: see {log.name}")
 
     @staticmethod
     def _console(pair):
