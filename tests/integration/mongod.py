@@ -25,6 +25,7 @@ except ImportError:
 
 SET = "rs0"
 ROUND_TRIP_MS = 70  # as between two regions of one continent
+DEFAULT_HEARTBEAT_MS = 2000
 
 
 def speaks_to_36():
@@ -229,7 +230,12 @@ class ReplicaSet:
         return f"mongodb://{','.join(m.host for m in self.members)}/?replicaSet={SET}"
 
     def config(self):
-        return {"_id": SET, "settings": {"electionTimeoutMillis": self.election_ms},
+        settings = {"electionTimeoutMillis": self.election_ms}
+        # A real primary hears from a member in initial sync only through heartbeats. If those are a whole election
+        # timeout apart, the primary sometimes declares a healthy member down, and may step down.
+        if self.world is None and self.election_ms <= DEFAULT_HEARTBEAT_MS:
+            settings["heartbeatIntervalMillis"] = self.election_ms // 2
+        return {"_id": SET, "settings": settings,
                 "members": [{"_id": i, "host": m.host, "arbiterOnly": True}
                             if self.regions[i] in self.arbiters else
                             {"_id": i, "host": m.host, "tags": {"region": self.regions[i]},

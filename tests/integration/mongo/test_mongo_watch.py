@@ -7,6 +7,7 @@ import subprocess
 import mongod
 import noctua
 import pytest
+from moving_set import knows_all
 
 EAST, WEST, EU = noctua.REGIONS
 PASSWORD = "correct-horse-battery"
@@ -146,6 +147,7 @@ def test_a_hung_member_delays_nobody(bare_group, tmp_path, version):
     with mongod.running(tmp_path / "set", version, [EAST, WEST, EU]) as replica_set:
         hung = replica_set.members[2]
         watch(bare_group, replica_set)
+        noctua.wait_until(lambda: knows_all(bare_group, 3), 60, "the initial sync has ended")
         noctua.wait_until(lambda: all_say(bare_group, (200, EAST)), 20, "the primary is seen")
         hung.stop()
         noctua.wait_until(lambda: member(bare_group, hung)["trouble"] in
