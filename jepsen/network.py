@@ -89,7 +89,10 @@ def packet_pipe():
     the link can then lose its framing."""
     reader, writer = os.pipe2(os.O_DIRECT | os.O_CLOEXEC)
     with open(reader, "rb"), open(writer, "wb"):
-        fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
+        try:
+            fcntl.fcntl(writer, fcntl.F_SETPIPE_SZ, PIPE_BYTES)
+        except PermissionError as error:
+            raise Unavailable(f"a pipe can't hold {PIPE_BYTES} bytes: raise fs.pipe-max-size") from error
         yield reader, writer
 
 

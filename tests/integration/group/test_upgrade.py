@@ -237,15 +237,25 @@ def beyond(release):
     return "expect: 200", "expect: 200\n        errors: 50% in 2m", "`services.nocturnal.checks.api.errors`", "'errors'"
 
 
+DATABASES = """    databases: {ledger: {program: patroni status}}
+    before_switch: promote
+    runbooks: {promote: [{run: patroni promote}]}
+"""
+
+
 def check_limits_of(group, release, backup):
     """n1 leads, and only n2 runs the release. Changes the spec's file, but applies nothing. n2 leads afterwards."""
     spec = group.directory / "spec.yaml"
     old, new, ours, theirs = beyond(release)
     spec.write_text(spec.read_text().replace(old, new, 1))
-    if release.name == "0.5.0.4":  # it reads every spec of this version, and makes backups
+    if release.name == "0.5.0.4":  # it can read that change, and makes backups
+        watched = spec.with_name("watched.yaml")
+        watched.write_text(spec.read_text().replace("    mongo:\n", f"{DATABASES}    mongo:\n", 1))
         group.ctl("spec", "apply", spec, "--dry-run")
+        is_refused(group, watched, 3, "`services.nocturnal.databases` needs a newer version on n2 (")
         lead(group, "n2")
         group.ctl("spec", "apply", spec, "--dry-run")
+        is_refused(group, watched, 2, "the leader n2 can't read this spec", "'databases'")
         group.ctl("backup", backup)
         assert "too old for --take-back" in group.ctl("adopt", "--all", "--take-back", check=False).stderr
         return

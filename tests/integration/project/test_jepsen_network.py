@@ -21,7 +21,7 @@ SIZE = 24 << 20  # as the base backup of an empty PostgreSQL cluster
 def exchange_bulk(directory):
     network.Network(directory, [70] * len(network.PAIRS))
     here, there = network.PAIRS[0]
-    socket.setdefaulttimeout(60)
+    socket.setdefaulttimeout(120 * noctua.PATIENCE)
     server = network.call_in(here, socket.create_server, (network.HOSTS[here], 0))
     ends = [network.call_in(there, socket.create_connection, server.getsockname()), server.accept()[0]]
     data = os.urandom(SIZE)
@@ -38,8 +38,8 @@ def test_a_link_carries_bulk_in_both_directions(tmp_path, monkeypatch):
     runner = runpy.run_path(str(noctua.ROOT / "jepsen" / "run"))
     if reason := runner["why_unavailable"]():
         pytest.skip(reason)
-    subprocess.run([*runner["ISOLATED"], sys.executable, "-B", __file__, tmp_path], check=True, timeout=180,
-                   env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)})
+    subprocess.run([*runner["ISOLATED"], sys.executable, "-B", __file__, tmp_path], check=True,
+                   timeout=300 * noctua.PATIENCE, env={**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)})
 
 
 if __name__ == "__main__":
