@@ -51,6 +51,7 @@ foreach name : [
   'restored',
   'roster',
   'rule',
+  'rule_loops',
   'rule_people',
   'rulings',
   'run_programs',
