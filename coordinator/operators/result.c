@@ -247,7 +247,7 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
     } else {
         bool was_sent = execution->begun_index != 0 && sent > 0;
         answer_say(answer, "epoch %" PRIu64 " of %s is cancelled. %s", execution->epoch, s->name,
-                   has_scaled ? "Only the request for more replicas may stay in effect."
+                   has_scaled ? "Only the request for more copies may stay in effect."
                    : was_sent ? "Nothing that was sent is in effect."
                               : "Nothing was sent.");
     }

@@ -420,7 +420,7 @@ TEST(test_a_cancelled_automatic_failover_names_the_cooldown, set_up, tear_down) 
     }
     const Noctua__Reply *reply = ask_choice(&tester, NOCTUA__CHOICE_REQUEST__KIND__CANCEL, "");
     expect(reply, 0, "");
-    assert_non_null(strstr(reply->message, "more replicas may stay in effect. cooldown holds the "
+    assert_non_null(strstr(reply->message, "more copies may stay in effect. cooldown holds the "
                                            "next automatic move until "));
     leave(&tester);
 }

@@ -351,7 +351,7 @@ enum event_kind {
     X(SPEC, "spec", "a spec was applied")                                                          \
     X(OVERRIDE, "override", "an operator's veto, pause or maintenance began")                      \
     X(OVERRIDE_END, "override-end", "a veto, pause or maintenance ended")                          \
-    X(HALT, "halt", "automation stopped by itself: replicas differ")                               \
+    X(HALT, "halt", "automation stopped by itself: the nodes' states differ")                      \
     X(HALT_END, "halt-end", "an operator started automation again")                                \
     X(DEBT_SETTLED, "debt-settled", "a released step was made impossible")                         \
     X(RUN, "run", "a runbook was started")                                                         \
