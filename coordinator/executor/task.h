@@ -23,8 +23,9 @@
  * as long after the second failure, and four times as long after later ones. */
 #define HANDOVER_PAUSE_MS 10000
 /* For how long one leader keeps MongoDB from deposing the primary by priority. Most switchovers
- * are undone before then (SET_STUCK_MS). The switchover of a half-moved service is never undone,
- * so after this time it risks some `w: 1` writes in order to end. */
+ * are undone before then (SET_STUCK_MS). But an undo may lack its approval, be vetoed or paused,
+ * and the switchover of a half-moved service is never undone. After this time, such a switchover
+ * risks some `w: 1` writes in order to end. */
 #define BAR_TAKEOVER_MS 100000
 /* If reads of the replica set don't show a forced config after this time, the step's outcome is
  * unknown, and a person must investigate. */
