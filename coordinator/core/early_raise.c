@@ -33,10 +33,12 @@ static bool exceeds_standby(const struct state *state, uint32_t service) {
     return exceeds;
 }
 
-/* An early raise (scaling up a standby before a failover is decided) is allowed even if `cooldown`,
- * `max_moves` or a half-moved service forbids an automatic failover. A person may then order the
- * failover, which needs the scaled-up standby too. */
-enum core_error early_raise_refusal(const struct state *state, uint32_t service, uint32_t region) {
+/* Returns the reason why the region may not be raised early (scaled up before a failover is
+ * decided) now, or CORE_OK. An early raise is allowed even if `cooldown`, `max_moves` or a
+ * half-moved service forbids an automatic failover. A person may then order the failover, which
+ * needs the scaled-up standby too. */
+static enum core_error early_raise_refusal(const struct state *state, uint32_t service,
+                                           uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
     if (!s->suspect.open) {

@@ -153,3 +153,9 @@ void http_multi_close(struct http_multi *multi, void (*on_closed)(void *context)
     uv_close((uv_handle_t *)&multi->timer, on_handle_closed);
     uv_close((uv_handle_t *)&multi->soon, on_handle_closed);
 }
+
+bool http_list_append(struct curl_slist **list, const char *text) {
+    struct curl_slist *longer = curl_slist_append(*list, text);
+    *list = longer != NULL ? longer : *list;
+    return longer != NULL;
+}

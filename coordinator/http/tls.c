@@ -10,6 +10,7 @@
 
 #include "base/host.h"
 #include "base/text.h"
+#include "http/multi.h"
 
 #define HOST_SIZE 512
 #define CA_CACHE_S 300L
@@ -56,12 +57,6 @@ static enum error_code set_certificates(CURL *easy, const struct http_tls *tls,
 }
 
 /* --- names ---------------------------------------------------------------------------------- */
-
-bool http_list_append(struct curl_slist **list, const char *text) {
-    struct curl_slist *longer = curl_slist_append(*list, text);
-    *list = longer != NULL ? longer : *list;
-    return longer != NULL;
-}
 
 static bool has_host(const struct http_request *request) {
     for (unsigned i = 0; i < HTTP_CLIENT_HEADER_MAX && request->headers[i] != NULL; i++) {

@@ -24,7 +24,4 @@ bool http_tls_connect_to(CURL *easy, const char *address, struct http_tls_kept *
 enum http_failure http_tls_failure(CURL *easy, CURLcode code, bool connected);
 void http_tls_finish(struct http_tls_kept *kept);
 
-/* Appends a copy of `text`. Returns false, and leaves the list as it is, if memory is short. */
-bool http_list_append(struct curl_slist **list, const char *text);
-
 #endif

@@ -11,10 +11,6 @@
 
 #define MAIL_LINE_BYTES 57 /* 76 characters of base64 */
 
-static void set(json_t *object, const char *key, const char *value) {
-    (void)json_object_set_new(object, key, json_string(value));
-}
-
 /* Escapes &, < and >, because Slack and Statuspage both read <...> as markup. */
 static json_t *escaped(const char *text) {
     struct buffer out = {0};
@@ -47,17 +43,17 @@ static const char *kind_word(const struct message *message) {
 json_t *message_for_webhook(const struct message *message, uint64_t wall_ms) {
     char at[CLOCK_TEXT_SIZE];
     json_t *body = json_object();
-    set(body, "id", message->id);
-    set(body, "kind", kind_word(message));
-    set(body, "severity", severity_text(message->severity));
-    set(body, "cluster", message->cluster);
-    set(body, "service", message->service);
-    set(body, "from", message->from);
-    set(body, "to", message->to);
+    json_set_text(body, "id", message->id);
+    json_set_text(body, "kind", kind_word(message));
+    json_set_text(body, "severity", severity_text(message->severity));
+    json_set_text(body, "cluster", message->cluster);
+    json_set_text(body, "service", message->service);
+    json_set_text(body, "from", message->from);
+    json_set_text(body, "to", message->to);
     (void)json_object_set_new(body, "epoch", json_integer((json_int_t)message->epoch));
-    set(body, "title", message->title);
-    set(body, "text", message->text);
-    set(body, "at", clock_format_utc(wall_ms, at));
+    json_set_text(body, "title", message->title);
+    json_set_text(body, "text", message->text);
+    json_set_text(body, "at", clock_format_utc(wall_ms, at));
     return body;
 }
 
@@ -89,7 +85,7 @@ static void set_components(json_t *incident, const struct message *message,
         }
         (void)json_array_append_new(ids, json_string(component->id));
         if (status != NULL && (kept >> i & 1) == 0) {
-            set(statuses, component->id, status);
+            json_set_text(statuses, component->id, status);
         }
     }
     if (json_array_size(ids) > 0) {
@@ -107,22 +103,22 @@ json_t *message_for_statuspage(const struct message *message,
     char key[MESSENGER_ID_SIZE];
     incident_key(message, key);
     json_t *ours = json_object();
-    set(ours, "incident", key);
-    set(ours, "told", message->id);
+    json_set_text(ours, "incident", key);
+    json_set_text(ours, "told", message->id);
     json_t *metadata = json_object();
     (void)json_object_set_new(metadata, "noctua", ours);
     json_t *incident = json_object();
     /* An update leaves alone what people may have changed meanwhile. */
     if (message->opens) {
-        set(incident, "name", message->title);
+        json_set_text(incident, "name", message->title);
     }
     if (message->opens || message->closes) {
         set_components(incident, message, receiver, message->closes ? shared : 0);
     }
-    set(incident, "status",
-        message->closes                    ? "resolved"
-        : message->kind == MESSAGE_INITIAL ? "investigating"
-                                           : "identified");
+    json_set_text(incident, "status",
+                  message->closes                    ? "resolved"
+                  : message->kind == MESSAGE_INITIAL ? "investigating"
+                                                     : "identified");
     (void)json_object_set_new(incident, "body", escaped(message->text));
     (void)json_object_set_new(incident, "metadata", metadata);
     json_t *body = json_object();

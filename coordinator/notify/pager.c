@@ -9,6 +9,7 @@
 #include <sys/queue.h>
 
 #include "base/allocate.h"
+#include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
 #include "delivery.h"
@@ -101,10 +102,6 @@ static const char *address_of(const struct pager_receivers *receivers,
 
 /* --- what receivers get --- */
 
-static void set(json_t *object, const char *key, const char *value) {
-    (void)json_object_set_new(object, key, json_string(value));
-}
-
 /* Adds whom the incident is about. `service` and `region` are null unless the incident is about one
  * service or one region. `services` lists all services that the incident covers. */
 static void set_subject(json_t *object, const struct page *page) {
@@ -135,19 +132,19 @@ static json_t *pagerduty_body(const struct delivery *delivery, const char *key,
     const struct page *page = delivery->page;
     const struct pager *pager = page->pager;
     json_t *body = json_object();
-    set(body, "routing_key", pager->receivers.pagerduty_key);
-    set(body, "event_action", action_of(delivery));
-    set(body, "dedup_key", key);
+    json_set_text(body, "routing_key", pager->receivers.pagerduty_key);
+    json_set_text(body, "event_action", action_of(delivery));
+    json_set_text(body, "dedup_key", key);
     if (delivery->sends_beginning) {
         json_t *payload = json_object();
         json_t *details = json_object();
-        set(payload, "summary", summary);
-        set(payload, "source", pager->node);
-        set(payload, "severity", "critical");
-        set(payload, "component", "noctua");
-        set(payload, "group", pager->cluster);
-        set(payload, "class", alarm_word(page->incident.key.alarm));
-        set(details, "detail", page->detail);
+        json_set_text(payload, "summary", summary);
+        json_set_text(payload, "source", pager->node);
+        json_set_text(payload, "severity", "critical");
+        json_set_text(payload, "component", "noctua");
+        json_set_text(payload, "group", pager->cluster);
+        json_set_text(payload, "class", alarm_word(page->incident.key.alarm));
+        json_set_text(details, "detail", page->detail);
         set_subject(details, page);
         (void)json_object_set_new(payload, "custom_details", details);
         (void)json_object_set_new(body, "payload", payload);
@@ -160,14 +157,14 @@ static json_t *webhook_body(const struct delivery *delivery, const char *key, co
     const struct pager *pager = page->pager;
     char at[CLOCK_TEXT_SIZE];
     json_t *body = json_object();
-    set(body, "action", action_of(delivery));
-    set(body, "alarm", alarm_word(page->incident.key.alarm));
-    set(body, "key", key);
-    set(body, "cluster", pager->cluster);
-    set(body, "node", pager->node);
+    json_set_text(body, "action", action_of(delivery));
+    json_set_text(body, "alarm", alarm_word(page->incident.key.alarm));
+    json_set_text(body, "key", key);
+    json_set_text(body, "cluster", pager->cluster);
+    json_set_text(body, "node", pager->node);
     set_subject(body, page);
-    set(body, "summary", summary);
-    set(body, "at", clock_format_utc(clock_wall_ms(&pager->clock), at));
+    json_set_text(body, "summary", summary);
+    json_set_text(body, "at", clock_format_utc(clock_wall_ms(&pager->clock), at));
     return body;
 }
 

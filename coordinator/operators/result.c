@@ -124,18 +124,6 @@ static const struct override *find_override(const struct state *state, uint64_t 
     return NULL;
 }
 
-static json_t *override_document(const struct override *held) {
-    json_t *document = json_object();
-    document_set(document, "kind", document_text(override_kind_text(held->kind)));
-    document_set(document, "service", document_text(held->service));
-    document_set(document, "region", document_text(held->region));
-    document_set(document, "until_at", document_time(held->until_ms));
-    document_set(document, "actor", document_text(held->actor));
-    document_set(document, "reason", document_text(held->reason));
-    document_set(document, "index", document_number(held->index));
-    return document;
-}
-
 /* Appends "us-east-1 still down (31s)." if the service's region is suspected to be down. */
 static void say_still_down(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct state *state = facts->state;
@@ -205,7 +193,7 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
     if (held->until_ms != 0) {
         (void)document_clock_or_date(facts, held->until_ms, until);
     }
-    answer->document = override_document(held);
+    answer->document = document_override(held);
     answer_say(answer, "%s until %s by %s.%s", words[held->kind], until, held->actor, effect);
     for (uint32_t i = 0; held->until_ms != 0 && i < facts->state->override_count; i++) {
         const struct override *other = &facts->state->overrides[i];

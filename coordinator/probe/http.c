@@ -292,12 +292,6 @@ enum probe_result_code probe_http_start(struct probe_check *check) {
                                                                                   : PROBE_INTERNAL;
 }
 
-static bool add_header(struct curl_slist **headers, const char *line) {
-    struct curl_slist *longer = curl_slist_append(*headers, line);
-    *headers = longer != NULL ? longer : *headers;
-    return longer != NULL;
-}
-
 /* Adds one line of the target's `headers`, "NAME: VALUE". A value that refers to a secret is
  * replaced by that secret. */
 static enum probe_result_code add_own_header(const struct probe_check *check,
@@ -317,7 +311,7 @@ static enum probe_result_code add_own_header(const struct probe_check *check,
             return PROBE_SECRET;
         }
     }
-    bool added = add_header(headers, text);
+    bool added = http_list_append(headers, text);
     explicit_bzero(text, sizeof text);
     return added ? PROBE_OK : PROBE_INTERNAL;
 }
@@ -333,9 +327,9 @@ static enum probe_result_code set_headers(struct probe_check *check, struct erro
     }
     /* Our headers follow those of the spec, because libcurl sends only the first of two Host
      * headers. */
-    bool whole = add_header(&headers, "Accept-Encoding: identity") &&
+    bool whole = http_list_append(&headers, "Accept-Encoding: identity") &&
                  (check->endpoint.host_header[0] == '\0' ||
-                  add_header(&headers, check->endpoint.host_header));
+                  http_list_append(&headers, check->endpoint.host_header));
     curl_slist_free_all(check->http.headers);
     check->http.headers = headers;
     whole = whole && curl_easy_setopt(check->http.easy, CURLOPT_HTTPHEADER, headers) == CURLE_OK;

@@ -23,11 +23,6 @@ static bool is_probed(const struct spec_service *service, uint32_t region) {
     return found;
 }
 
-/* A service that isn't adopted yet counts as active in its home region. */
-static uint32_t active_region(const struct state *state, uint32_t s) {
-    return state->services[s].adopted ? state->services[s].active : state->spec.services[s].home;
-}
-
 /* Gives the path of a file that the spec names. A relative name refers to the node's secrets
  * directory. */
 static void secret_path(const struct observer *observer, const char *name, char *path,
@@ -126,7 +121,7 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
  * without users is a standby again while its move is replaced, because it then lacks its parts. */
 static uint32_t fully_probed_regions(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    uint32_t active = active_region(state, service);
+    uint32_t active = state_active_or_home(state, service);
     bool is_replaced = s->execution.is_ruled && execution_is_open(&s->execution) &&
                        s->users_behind != 0 && s->execution.turn != TURN_NONE &&
                        !move_has_switched(&s->execution) &&
@@ -142,7 +137,7 @@ static uint32_t fill_targets(const struct observer *observer, const struct state
     uint32_t count = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct spec_service *service = &state->spec.services[s];
-        uint32_t active = active_region(state, s);
+        uint32_t active = state_active_or_home(state, s);
         uint32_t full = fully_probed_regions(state, s);
         for (uint32_t r = 0; r < state->spec.region_count; r++) {
             for (uint32_t c = 0; is_probed(service, r) && c < service->check_count; c++) {
@@ -194,7 +189,7 @@ static void warn_of_control(const struct observer *observer, const struct state 
 static void configure_sets(struct observer *observer, const struct state *state) {
     uint32_t active[SERVICE_MAX] = {0};
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        active[s] = active_region(state, s);
+        active[s] = state_active_or_home(state, s);
     }
     probe_mongo_configure(observer->sets, &state->spec, active);
 }

@@ -42,11 +42,6 @@ struct database_watch {
     uint32_t start_count; /* in this tick */
 };
 
-static uint32_t active_region(const struct state *state, uint32_t service) {
-    return state->services[service].adopted ? state->services[service].active
-                                            : state->spec.services[service].home;
-}
-
 /* Returns the move's step `writable` if that is waiting for readings, or else NULL. */
 static const struct step *find_waiting_step(const struct service *service) {
     const struct step *step = execution_find_step(&service->execution, STEP_WRITABLE);
@@ -133,7 +128,7 @@ static void follow_reading(struct database_watch *watch, struct watched *watched
 static void advance_history(const struct database_watch *watch, struct watched *watched) {
     const struct state *state = poller_state(&watch->poller);
     enum standing source = standing_of(state, watched->service, watched->history.source);
-    database_history_advance(&watched->history, active_region(state, watched->service),
+    database_history_advance(&watched->history, state_active_or_home(state, watched->service),
                              !standing_is_alive(source), poller_now_ms(&watch->poller));
 }
 
@@ -222,7 +217,7 @@ static void follow_spec(struct poller *poller) {
             uint64_t id = identify_database(&state->spec, s, d);
             struct watched *watched = take_watched(old, old_count, id);
             if (watched->id != id) {
-                database_history_init(&watched->history, active_region(state, s),
+                database_history_init(&watched->history, state_active_or_home(state, s),
                                       poller_now_ms(poller));
             }
             watched->id = id;

@@ -61,12 +61,6 @@ struct url_watch {
     uint32_t request_count;
 };
 
-/* A service that isn't adopted yet counts as active in its home region. */
-static uint32_t active_region(const struct state *state, uint32_t service) {
-    return state->services[service].adopted ? state->services[service].active
-                                            : state->spec.services[service].home;
-}
-
 static void stop_request(struct url_watch *watch, struct trial *trial) {
     if (trial->request != NULL) {
         url_request_cancel(trial->request);
@@ -183,7 +177,7 @@ static bool plan_request(const struct trial *trial, enum url_effort *ret_effort,
                          const char *ret_destinations[URL_FAMILY_COUNT]) {
     const struct state *state = poller_state(&trial->watch->poller);
     const struct spec_service *spec = &state->spec.services[trial->service];
-    uint32_t active = active_region(state, trial->service);
+    uint32_t active = state_active_or_home(state, trial->service);
     enum url_standby demand = trial->region == active ? URL_STANDBY_UP : spec->public_url.standby;
     *ret_effort = demand == URL_STANDBY_TLS ? URL_CONNECT_ONLY : URL_EVERY_ADDRESS;
     ret_destinations[URL_IPV4] = url_destination(spec, trial->region, active, URL_IPV4);
@@ -233,7 +227,7 @@ static void start_due_requests(struct url_watch *watch) {
  * findings are discarded and a new request is due at once. */
 static void follow_service(struct url_watch *watch, uint32_t service) {
     const struct state *state = poller_state(&watch->poller);
-    uint32_t active = active_region(state, service);
+    uint32_t active = state_active_or_home(state, service);
     if (watch->trials[service] == NULL) {
         watch->trials[service] = allocate_zeroed(watch->region_count * sizeof(struct trial));
     }

@@ -9,7 +9,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "config_rewrite.h"
 #include "base/allocate.h"
 #include "base/text.h"
 #include "mongo/field.h"

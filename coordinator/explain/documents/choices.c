@@ -337,7 +337,7 @@ json_t *story_choices(const struct story *story) {
         return choices;
     }
     if (!service_is_managed(s)) {
-        uint32_t active = s->adopted ? s->active : state->spec.services[story->service].home;
+        uint32_t active = state_active_or_home(state, story->service);
         char command[CONCERN_TEXT_SIZE];
         operation_advise_adoption(story->facts, story->service, active, command);
         document_offer(choices, "", command);

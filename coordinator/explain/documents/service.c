@@ -215,7 +215,7 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service) {
     return json_null();
 }
 
-static json_t *override_row(const struct override *override) {
+json_t *document_override(const struct override *override) {
     json_t *row = json_object();
     document_set(row, "kind", document_text(override_kind_text(override->kind)));
     document_set(row, "service", document_text(override->service));
@@ -233,7 +233,7 @@ static json_t *overrides_of(const struct state *state, const char *service) {
     for (uint32_t i = 0; i < state->override_count; i++) {
         const struct override *override = &state->overrides[i];
         if (override_applies(state, override, override->kind, service, override->region)) {
-            document_append(rows, override_row(override));
+            document_append(rows, document_override(override));
         }
     }
     return rows;

@@ -63,11 +63,9 @@ void operation_say_under_way(const struct facts *facts, uint32_t service,
 
 void operation_advise_adoption(const struct facts *facts, uint32_t service, uint32_t to,
                                char command[CONCERN_TEXT_SIZE]) {
-    const struct state *state = facts->state;
-    const struct service *s = &state->services[service];
-    uint32_t usual = s->adopted ? s->active : state->spec.services[service].home;
-    uint32_t region = to == NONE_INDEX ? usual : to;
-    const char *name = region_name(state, region);
+    const struct service *s = &facts->state->services[service];
+    uint32_t region = to == NONE_INDEX ? state_active_or_home(facts->state, service) : to;
+    const char *name = region_name(facts->state, region);
     struct move_preview move;
     char skips[CONCERN_TEXT_SIZE];
     if (service_awaits_adoption(s) && !execution_is_open(&s->execution)) {

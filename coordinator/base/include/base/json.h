@@ -1,5 +1,6 @@
-/* Reads JSON that comes from outside, where any member may be missing or have another type. The
- * function is inline, so only the modules that include this header need to link jansson. */
+/* Reads and writes the text members of JSON objects. From outside, any member may be missing or
+ * have another type. The functions are inline, so only the modules that include this header need to
+ * link jansson. */
 #ifndef BASE_JSON_H
 #define BASE_JSON_H
 
@@ -10,6 +11,10 @@
 static inline const char *json_member_text(const json_t *object, const char *key) {
     const char *text = json_string_value(json_object_get(object, key));
     return text == NULL ? "" : text;
+}
+
+static inline void json_set_text(json_t *object, const char *key, const char *text) {
+    (void)json_object_set_new(object, key, json_string(text));
 }
 
 #endif

@@ -11,10 +11,6 @@
 
 #include "core/policy.h"
 
-/* Returns the reason why the region may not be raised early (scaled up before a failover is
- * decided) now, or CORE_OK. */
-enum core_error early_raise_refusal(const struct state *state, uint32_t service, uint32_t region);
-
 /* Returns the region for which the leader should propose a RAISE entry now, which allows scaling
  * that region up before a failover is decided. Returns NONE_INDEX if there is none. */
 uint32_t early_raise_choose(const struct state *state, const struct policy_input *input,

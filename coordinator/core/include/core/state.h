@@ -556,6 +556,11 @@ uint32_t state_find_node(const struct state *state, uint64_t id);
 uint32_t state_find_node_name(const struct state *state, const char *name);
 uint32_t state_find_service(const struct state *state, const char *name);
 
+/* A service that isn't adopted yet counts as active in its home region. */
+static inline uint32_t state_active_or_home(const struct state *state, uint32_t s) {
+    return state->services[s].adopted ? state->services[s].active : state->spec.services[s].home;
+}
+
 /* Returns the run with this number, or NULL if the state doesn't hold it. */
 const struct run *state_find_run(const struct state *state, uint64_t number);
 

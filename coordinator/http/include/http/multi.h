@@ -31,4 +31,7 @@ void http_multi_stop(struct http_multi *multi);
  * on_closed fires from the loop, and may free `multi`. */
 void http_multi_close(struct http_multi *multi, void (*on_closed)(void *context), void *context);
 
+/* Appends a copy of `text`. Returns false, and leaves the list as it is, if memory is short. */
+bool http_list_append(struct curl_slist **list, const char *text);
+
 #endif

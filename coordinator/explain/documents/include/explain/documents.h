@@ -134,6 +134,7 @@
 
 json_t *document_status(const struct facts *facts);
 json_t *document_service(const struct facts *facts, uint32_t service);
+json_t *document_override(const struct override *override);
 /* Describes the service's open execution, or else its last one. JSON null if there was none. */
 json_t *document_execution(const struct facts *facts, uint32_t service);
 /* Builds the output of `noctuactl explain` for the move in `preview`, even if a gate would refuse
