@@ -4,7 +4,6 @@
 #include "base/text.h"
 #include "explain/concern.h"
 #include "explain/documents.h"
-#include "explain/group.h"
 #include "explain/operation.h"
 #include "explain/preview.h"
 #include "explain/words.h"
@@ -85,19 +84,22 @@ static bool take_move(struct operator_request *request, const struct facts *fact
     return true;
 }
 
-/* Says that no region can take the service, and names the first gate that each region fails. */
+/* Says that no region can take the service, and names the first gate that each region fails, or
+ * the rule's objection to it. */
 static void say_no_target(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct spec *spec = &facts->state->spec;
-    struct policy_input nothing;
+    const struct service *s = &facts->state->services[service];
     enum gate why_not[REGION_MAX];
-    (void)policy_choose_destination(facts->state, facts_policy_input(facts, &nothing), service,
-                                    why_not);
+    (void)preview_judge_regions(facts, service, why_not);
     answer_say(answer, "no region can take %s", spec->services[service].name);
     const char *before = ": ";
     for (uint32_t r = 0; r < spec->region_count; r++) {
         if (why_not[r] != GATE_COUNT) {
-            (void)TEXT_APPEND(answer->message, "%s%s fails %s", before, spec->regions[r].name,
-                              gate_word(why_not[r]));
+            uint32_t lack = s->ruling.regions[r].lack;
+            bool is_ruled = s->suspect.open && lack >= REASON_NO_DNS;
+            (void)TEXT_APPEND(answer->message, "%s%s %s%s", before, spec->regions[r].name,
+                              is_ruled ? "" : "fails ",
+                              is_ruled ? reason_text(lack) : gate_word(why_not[r]));
             before = ", ";
         }
     }

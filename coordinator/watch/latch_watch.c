@@ -121,9 +121,9 @@ static void end_turn(struct latch_watch *watch) {
  * Route 53's API is down by then, that finding can't be renewed. Forget it, or it would keep Noctua
  * from using the latch in the very outage for which the latch exists. But keep the finding if the
  * checkers already failed while the bucket worked, because its policy then shuts them out. */
-static void forget_outage_of_bucket(const struct latch_watch *watch,
+static void forget_outage_of_bucket(const struct latch_watch *watch, const char *name,
                                     struct latch_reading *reading) {
-    uint32_t service = state_find_service(poller_state(&watch->poller), watch->service_name);
+    uint32_t service = state_find_service(poller_state(&watch->poller), name);
     if (service == NONE_INDEX || reading->unreadable_ms == 0) {
         reading->bucket = BUCKET_UNTESTED;
         return;
@@ -144,22 +144,27 @@ static void forget_outage_of_bucket(const struct latch_watch *watch,
     }
 }
 
+static void note_checks(struct latch_watch *watch, const char *service, const struct error *error,
+                        const struct latch_checks *checks) {
+    struct latch_reading *reading = reading_slot_for(watch, service);
+    (void)TEXT_COPY(reading->checks_error, error == NULL ? "" : error->message);
+    if (error == NULL) {
+        reading->checks_ms = poller_now_ms(&watch->poller);
+        if (!latch_judge_checks(checks, reading->checks_problem)) {
+            reading->unreadable_ms = 0;
+        } else if (reading->unreadable_ms == 0) {
+            reading->unreadable_ms = reading->checks_ms;
+        }
+        (void)TEXT_COPY(reading->move_id, checks->move.id);
+        reading->follows_ms = latch_follows_ms(&checks->move);
+    }
+    forget_outage_of_bucket(watch, service, reading);
+}
+
 static void on_checks(void *context, const struct error *error, const struct latch_checks *checks) {
     struct latch_watch *watch = context;
     if (!watch->poller.is_closing) {
-        struct latch_reading *reading = reading_slot_for(watch, watch->service_name);
-        (void)TEXT_COPY(reading->checks_error, error == NULL ? "" : error->message);
-        if (error == NULL) {
-            reading->checks_ms = poller_now_ms(&watch->poller);
-            if (!latch_judge_checks(checks, reading->checks_problem)) {
-                reading->unreadable_ms = 0;
-            } else if (reading->unreadable_ms == 0) {
-                reading->unreadable_ms = reading->checks_ms;
-            }
-            (void)TEXT_COPY(reading->move_id, checks->move.id);
-            reading->follows_ms = latch_follows_ms(&checks->move);
-        }
-        forget_outage_of_bucket(watch, reading);
+        note_checks(watch, watch->service_name, error, checks);
     }
     end_turn(watch);
 }
@@ -289,6 +294,8 @@ static void on_survey_checks(void *context, const struct error *error,
         end_survey(survey, error != NULL ? error : &spec_changed, NULL);
         return;
     }
+    /* Replace the finding from before the setup now. Route 53 may fail before the next reading. */
+    note_checks(survey->watch, survey->service, NULL, checks);
     survey->found.checks = *checks;
     conclude_survey(survey, service);
 }

@@ -182,7 +182,9 @@ static void read_destination_gates(const struct state *state, const struct polic
                                    struct gate_reading gates[GATE_COUNT]) {
     struct votes votes;
     if (to >= state->spec.region_count) {
-        gates[GATE_TARGET_HEALTHY] = make_gate_reading(false, 0, majority(state->node_count));
+        /* A NOTE entry may carry this value, which older nodes would print as a number. */
+        uint64_t value = state_has(state, FEATURE_RULINGS) ? GATE_TARGET_IS_NONE : 0;
+        gates[GATE_TARGET_HEALTHY] = make_gate_reading(false, value, majority(state->node_count));
         gates[GATE_TARGET_MAINTENANCE].result = GATE_NOT_APPLICABLE;
         gates[GATE_TARGET_READY].result = GATE_NOT_APPLICABLE;
         return;

@@ -52,7 +52,7 @@ static const struct row rows[] = {
     ROW("AUTOMATION HALTED",   GROUP,    NOW,  RECOVERED,         recovered,         NULL,
         "Also shown after a recovery.", NULL),
     ROW("MOVES SOON",          SERVICE,  NOW,  MOVE_SOON,         move_soon,         NULL,
-        "A veto, pause, maintenance or cooldown that holds a move ends within `confirm`.", NULL),
+        "A veto, pause, maintenance or wait that holds a move ends within `confirm`.", NULL),
     ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           blocked,           NULL,
         "The active region is confirmed down, but a [gate](cli.md#gates) forbids the move.", NULL),
     ROW("DOWN",                SERVICE,  NOW,  DOWN,              down,              NULL,

@@ -364,12 +364,13 @@ bool concern_observed(const struct facts *facts, uint32_t service, struct concer
 
 /* Announces the move that follows when the last veto, pause, maintenance or cooldown ends. The
  * concern has its own alarm, because the outage's alarms are resolved or long acknowledged by then.
- */
+ * Without a destination, only the end of a person's hold is news. */
 bool concern_move_soon(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const char *name = state->services[service].name;
     struct held_move move;
     if (!held_move_find(facts, service, &move) || move.end_ms == 0 ||
+        (move.last == NULL && move.to == NONE_INDEX) ||
         move.end_ms > facts->wall_ms + state->spec.services[service].policy.confirm_ms ||
         (move.end_ms < facts->wall_ms && facts_lacks_quorum(facts))) {
         return false;
@@ -379,7 +380,7 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     concern->announces = true;
     concern->moves_wall_ms = move.end_ms;
     concern_say(concern->text, "the %s end%s at %s. Then the service ",
-                move.last == NULL ? "cooldown" : override_kind_text(move.last->kind),
+                move.last == NULL ? "wait between moves" : override_kind_text(move.last->kind),
                 move.end_ms < facts->wall_ms ? "ed" : "s", CLOCK_OR_DATE_OF(facts, move.end_ms));
     held_move_say(state, &move, concern->text);
     if (outage_url_works(&state->services[service].outage)) {

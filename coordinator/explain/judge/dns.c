@@ -103,21 +103,25 @@ static bool zone_is_unchangeable(const struct target_facts *zone) {
     return needs_person || zone->result == TARGET_UNREADABLE || zone->result == TARGET_IMMOVABLE;
 }
 
+enum latch_use { LATCH_USELESS, LATCH_FAULTY, LATCH_MOVES_USERS };
+
 /* Returns whether the latch could send the users to region `to` without a change of the DNS
  * records. A latch can only choose between two regions: the service's home, and the standby for
- * which the latch was set up. */
-static bool latch_moves_users(const struct facts *facts, uint32_t service, uint32_t to) {
+ * which the latch was set up. A faulty latch counts as none, but may have recovered since it was
+ * last read. */
+static enum latch_use find_latch_use(const struct facts *facts, uint32_t service, uint32_t to) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     struct latch_facts latch;
     if (!spec_has_latch(spec) || (to != spec->latch.region && to != spec->home) ||
         facts->latch == NULL) {
-        return false;
+        return LATCH_USELESS;
     }
     facts->latch(facts->readings_context, service, &latch);
-    struct target_facts object = facts_read_target(facts, service, LATCH_NAME);
-    return dns_latch_is_armed(&facts->state->services[service], &latch) &&
-           object.result == TARGET_RIGHT && latch.write_error[0] == '\0' &&
-           latch.checks_problem[0] == '\0';
+    bool works = facts_read_target(facts, service, LATCH_NAME).result == TARGET_RIGHT &&
+                 latch.write_error[0] == '\0' && latch.checks_problem[0] == '\0';
+    return !dns_latch_is_armed(&facts->state->services[service], &latch) ? LATCH_USELESS
+           : works                                                       ? LATCH_MOVES_USERS
+                                                                         : LATCH_FAULTY;
 }
 
 bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {
@@ -126,7 +130,7 @@ bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         struct target_facts target = facts_read_target(facts, service, spec->zones[z].id);
         if (zone_is_unchangeable(&target)) {
-            return latch_moves_users(facts, service, to);
+            return find_latch_use(facts, service, to) == LATCH_MOVES_USERS;
         }
     }
     return dns_find_failing_check(facts, service, to) == NULL;
@@ -190,15 +194,17 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
         struct target_facts target = facts_read_target(facts, preview->service, spec->zones[z].id);
         if (zone_is_unchangeable(&target)) {
             char effect[REASON_SIZE] = "The latch moves the users, and the records follow later.";
-            if (!latch_moves_users(facts, preview->service, preview->to)) {
+            enum latch_use use = find_latch_use(facts, preview->service, preview->to);
+            if (use != LATCH_MOVES_USERS) {
                 (void)snprintf(
                     effect, sizeof effect,
                     "The service moves, but users who come by DNS stay behind%s until %s "
-                    "takes the change.",
+                    "takes the change%s.",
                     spec->policy.lease_ms > 0 || spec->before_switch[0] != '\0'
                         ? ", without service,"
                         : "",
-                    target_kinds[spec_zone_kind(&spec->zones[z])].provider);
+                    target_kinds[spec_zone_kind(&spec->zones[z])].provider,
+                    use == LATCH_FAULTY ? ", or the faulty latch works again" : "");
             }
             document_append(warnings,
                             document_format("The records in zone %s can't be changed now (%s). %s",

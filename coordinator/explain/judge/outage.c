@@ -351,10 +351,8 @@ static void say_gate_closed_until(struct reasons *reasons, enum gate gate, uint6
 static void say_no_destination(struct reasons *reasons) {
     const struct state *state = reasons->facts->state;
     uint32_t service = reasons->outage->service;
-    struct policy_input own;
     enum gate why_not[REGION_MAX];
-    (void)policy_choose_destination(state, facts_policy_input(reasons->facts, &own), service,
-                                    why_not);
+    (void)preview_judge_regions(reasons->facts, service, why_not);
     uint32_t count = reasons->count;
     /* DNS holds up a move out of a dead region only after fruitless cut-overs. */
     const struct ruling *ruling = &reasons->service->ruling;
@@ -390,7 +388,7 @@ static void say_no_destination(struct reasons *reasons) {
         concern_say(next_reason(reasons), "the spec names no other region");
     } else if (lacks_dns && (ruling->retry_ms != 0 || has_died_again)) {
         concern_say(next_reason(reasons), "after several tries, Noctua waits up to an hour for "
-                                          "DNS; a manual move helps only polling load balancers");
+                                          "DNS; a manual move doesn't wait, but read its warnings");
     }
 }
 

@@ -20,11 +20,16 @@
 #include "explain/replica_set.h"
 #include "explain/dns.h"
 
-uint32_t preview_choose_destination(const struct facts *facts, uint32_t service) {
-    struct policy_input own_input;
-    enum gate why_not[REGION_MAX];
-    return policy_choose_destination(facts->state, facts_policy_input(facts, &own_input), service,
+uint32_t preview_judge_regions(const struct facts *facts, uint32_t service,
+                               enum gate why_not[REGION_MAX]) {
+    struct policy_input own;
+    return policy_choose_destination(facts->state, facts_policy_input(facts, &own), service,
                                      why_not);
+}
+
+uint32_t preview_choose_destination(const struct facts *facts, uint32_t service) {
+    enum gate why_not[REGION_MAX];
+    return preview_judge_regions(facts, service, why_not);
 }
 
 /* Evaluates the gates like policy_read_gates, and returns the failing ones as bits. For an
@@ -376,10 +381,10 @@ void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t 
 bool preview_automatic_or_held(const struct facts *facts, uint32_t service,
                                struct move_preview *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
-    struct policy_input own_input;
     enum gate why_not[REGION_MAX];
-    uint32_t to = policy_choose_destination(facts->state, facts_policy_input(facts, &own_input),
-                                            service, why_not);
+    uint32_t to = preview_judge_regions(facts, service, why_not);
+    uint32_t unmeasured = GATE_BIT(GATE_REPLICATION_LAG) | GATE_BIT(GATE_MONGO_MEMBER) |
+                          GATE_BIT(GATE_DATABASE_TARGET);
     /* Look for a region that is refused for its databases or its maintenance: first the home
      * region, then the regions in the spec's `targets`. */
     for (uint32_t i = 0; to == NONE_INDEX && i <= spec->target_count; i++) {
@@ -389,7 +394,15 @@ bool preview_automatic_or_held(const struct facts *facts, uint32_t service,
             preview_automatic_to(facts, service, region, ret);
             return true;
         }
+        unmeasured &= ~GATE_BIT(why_not[region]);
     }
     preview_automatic_to(facts, service, to, ret);
+    /* Without a destination, its gates fail although nothing was measured. Don't blame a standby's
+     * database for a gate that it hasn't failed. */
+    for (unsigned gate = 0; to == NONE_INDEX && gate < GATE_COUNT; gate++) {
+        if ((unmeasured & GATE_BIT(gate)) != 0) {
+            ret->gates[gate].result = GATE_NOT_APPLICABLE;
+        }
+    }
     return false;
 }

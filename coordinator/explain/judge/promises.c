@@ -45,7 +45,7 @@ static const struct {
     [PART_RUNBOOK] = {"before_switch", "before_switch"},
     [PART_COPIES] = {"copies", "copies to start"},
     [PART_SWITCH] = {"switch", NULL},
-    [PART_SERVER] = {"dns_server", "the zone's primary server to return"},
+    [PART_SERVER] = {"dns_server", "DNS changes to work again"},
     [PART_DNS] = {"dns", "a name server to follow"},
     [PART_TTL] = {"ttl", "caches to expire"},
     [PART_BALANCERS] = {"balancers", "load balancers to follow"},
@@ -216,6 +216,13 @@ static bool loses_server(const struct state *state, uint32_t service) {
     return loses;
 }
 
+/* Whether users depend on a zone whose API the leader can't reach. The leader knows that during an
+ * outage or a move. */
+static bool needs_dead_zone(const struct facts *facts, uint32_t service) {
+    return facts->policy != NULL && facts->policy->readings[service].zones_fail &&
+           !facts->state->services[service].armed;
+}
+
 /* Returns the estimated time of every part (detection of the failure, promotion, DNS and so on) of
  * a move to region `to` that hasn't begun. Starts with the times from the spec, and corrects them
  * with the state and the leader's readings. */
@@ -235,7 +242,8 @@ static struct promise_times times_of_state(const struct facts *facts, uint32_t s
     times.ms[PART_COPIES] = copies_ms(facts, service, to, kind);
     bool is_dead =
         kind == EXECUTION_FAILOVER && !(s->suspect.open && errors_are_the_reason(state, service));
-    times.ms[PART_SERVER] = is_dead && loses_server(state, service) ? PROMISE_UNKNOWN : 0;
+    bool lacks_dns = needs_dead_zone(facts, service) || (is_dead && loses_server(state, service));
+    times.ms[PART_SERVER] = lacks_dns ? PROMISE_UNKNOWN : 0;
     /* A latch is needed when Route 53 takes no changes, so a quick rehearsal doesn't count there.
      */
     for (uint32_t z = 0; z < spec->zone_count && !by_latch; z++) {
@@ -376,8 +384,8 @@ static uint64_t change_left_ms(const struct facts *facts, uint32_t service, cons
     return is_in_time ? expected_ms : PROMISE_UNKNOWN;
 }
 
-/* Stores in `times` how much longer the open move must wait for a zone's primary name server to
- * return (PART_SERVER), for the change to reach all name servers (PART_DNS), and for resolvers'
+/* Stores in `times` how much longer the open move must wait for changes of DNS to work
+ * again (PART_SERVER), for the change to reach all name servers (PART_DNS), and for resolvers'
  * caches to expire (PART_TTL). In a Route 53 zone, either the changed records or the latch can send
  * users to the new region, so the faster of the two counts. */
 static void count_down_dns(const struct facts *facts, uint32_t service,
@@ -404,8 +412,9 @@ static void count_down_dns(const struct facts *facts, uint32_t service,
             continue;
         }
         const struct spec_zone *zone = &facts->state->spec.services[service].zones[step->zone];
-        if (is_dead && step->phase < STEP_ACCEPTED &&
-            dns_server_dies_with(&facts->state->spec, zone, s->execution.from)) {
+        if (step->phase < STEP_ACCEPTED &&
+            (needs_dead_zone(facts, service) ||
+             (is_dead && dns_server_dies_with(&facts->state->spec, zone, s->execution.from)))) {
             times->ms[PART_SERVER] = PROMISE_UNKNOWN;
         }
         uint64_t ms = change_left_ms(facts, service, step, zone_ms(facts, service, step->zone));

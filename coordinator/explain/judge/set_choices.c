@@ -280,13 +280,11 @@ static void say_silent_voters(const struct stuck *stuck) {
  * these two reasons. */
 static bool set_blocks_move(const struct facts *facts, const struct move_preview *move) {
     const uint32_t of_member = GATE_BIT(GATE_MONGO_MEMBER) | GATE_BIT(GATE_REPLICATION_LAG);
-    struct policy_input nothing;
     enum gate why_not[REGION_MAX];
     if (move->to != NONE_INDEX) {
         return (move->failing & of_member) != 0;
     }
-    (void)policy_choose_destination(facts->state, facts_policy_input(facts, &nothing),
-                                    move->service, why_not);
+    (void)preview_judge_regions(facts, move->service, why_not);
     bool holds = false;
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         holds = holds || why_not[r] == GATE_MONGO_MEMBER || why_not[r] == GATE_REPLICATION_LAG;

@@ -68,6 +68,17 @@ def test_prepared_by_the_letter(group, world, tmp_path):
 
 
 @pytest.mark.slow
+def test_a_latch_counts_as_soon_as_it_is_prepared(world, tmp_path):
+    """If Route 53's API dies before the next periodic reading, the finding from before the setup must be gone."""
+    with running_group(tmp_path / "group", world, inspect="10m", rehearses=False) as group:
+        group.wait_for_level()
+        serve(group, text=latch.in_spec(group.spec_text()))
+        noctua.wait_until(lambda: "no health check" in row(group, "latch checkers")["value"], 30, "read once")
+        latch.prepare(group, tmp_path)
+        assert row(group, "latch checkers")["result"] == "pass"
+
+
+@pytest.mark.slow
 def test_selftest_times_a_copy_of_the_latch(group, world, tmp_path):
     def selftest():
         done = group.ctl("selftest", noctua.ZONE, "--yes", "-o", "json", check=False, timeout=120)

@@ -37,10 +37,10 @@ LEFT = {"base": set(), "core": {"base"}, **{module: uses | {"base", "core"} for 
 # The most lines of code in each module, without comments and blank lines. A commit that raises a limit says what users
 # get for it. Never meet a limit with denser code or fewer comments.
 BUDGET = {
-    "aws": 4_077, "base": 2_366, "client": 11_028, "codec": 2_652, "config": 9_179, "core": 15_477,
-    "driver": 17_298, "endpoints": 3_042, "executor": 3_684, "explain": 16_563, "handover": 404, "hold": 625,
-    "http": 822, "main": 2_618, "mongo": 2_394, "net": 4_142, "notify": 3_981, "operators": 4_578, "poller": 307,
-    "probe": 5_049, "program": 1_578, "replica": 7_562, "setup": 1_208, "watch": 5_991,
+    "aws": 4_077, "base": 2_369, "client": 11_028, "codec": 2_652, "config": 9_179, "core": 15_482,
+    "driver": 17_297, "endpoints": 3_042, "executor": 3_684, "explain": 16_581, "handover": 404, "hold": 625,
+    "http": 823, "main": 2_618, "mongo": 2_394, "net": 4_142, "notify": 3_976, "operators": 4_568, "poller": 307,
+    "probe": 5_041, "program": 1_578, "replica": 7_562, "setup": 1_208, "watch": 5_988,
 }
 BUDGET_OF_ALL = 126_000  # of coordinator/ and client/
 

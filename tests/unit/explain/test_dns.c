@@ -154,6 +154,30 @@ TEST(test_an_armed_latch_opens_the_gate, SHOWN) {
     assert_int_equal(preview.failing, GATE_BIT(GATE_TARGET_READY));
 }
 
+/* While Route 53's API is down, nobody can tell whether the checkers have recovered. */
+TEST(test_a_preview_does_not_rule_out_a_latch_whose_checkers_had_failed, SHOWN) {
+    begin();
+    spec_add_latch(&group.state->spec);
+    zone.result = TARGET_UNREADABLE;
+    latch.checks_problem = "0 of 16";
+    show_plan(EXECUTION_FAILOVER, 0);
+    expect_part(at("warnings.0"), "stay behind until Route 53 takes the change.");
+    group.state->services[0].armed = true;
+    show_plan(EXECUTION_FAILOVER, 0);
+    expect_part(at("warnings.0"), "Route 53 takes the change, or the faulty latch works again.");
+}
+
+TEST(test_an_armed_latch_does_not_wait_for_the_zone, SHOWN) {
+    begin();
+    spec_add_latch(&group.state->spec);
+    group.input.readings[0].zones_fail = true;
+    show_plan(EXECUTION_FAILOVER, 0);
+    expect_part(at("served.text"), "plus the time for DNS changes to work again");
+    group.state->services[0].armed = true;
+    show_plan(EXECUTION_FAILOVER, 0);
+    assert_null(strstr(json_string_value(at("served.text")), "DNS changes"));
+}
+
 TEST(test_one_url_for_two_regions, SHOWN) {
     struct spec_check *check = &group.state->spec.services[0].checks[0];
     begin();

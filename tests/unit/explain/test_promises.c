@@ -313,7 +313,7 @@ TEST(test_the_latch_moves_users_while_route_53_is_silent, PROMISED) {
     expect_promise(NULL);
 }
 
-#define SERVER_ON_TOP ", plus the time for the zone's primary server to return"
+#define SERVER_ON_TOP ", plus the time for DNS changes to work again"
 
 TEST(test_users_wait_for_a_primary_server_that_dies_with_the_region, PROMISED) {
     struct spec_zone *zone = &spec()->zones[0];
@@ -342,6 +342,17 @@ TEST(test_users_wait_for_a_primary_server_that_dies_with_the_region, PROMISED) {
     expect_promise("about 12s" SERVER_ON_TOP);
     carry_on_until(STEP_DNS, STEP_ACCEPTED);
     expect_promise("about 12s");
+}
+
+TEST(test_users_wait_for_a_zone_that_the_leader_cannot_reach, PROMISED) {
+    let_east_die(12000);
+    group.input.readings[0].zones_fail = true;
+    expect_promise("about 90s" SERVER_ON_TOP);
+    assert_true(group_run(&group, WITHOUT_EAST, east_down, 60, 1000, is_moving));
+    carry_on_until(STEP_DNS, STEP_ATTEMPTED);
+    expect_promise("about 70s" SERVER_ON_TOP);
+    carry_on_until(STEP_DNS, STEP_ACCEPTED);
+    expect_promise("about 70s");
 }
 
 static void expect_rto_row(uint64_t rto_ms, const char *result) {

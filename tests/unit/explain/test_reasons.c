@@ -420,16 +420,34 @@ TEST(test_the_first_page_after_fruitless_cut_overs_names_the_time_of_the_move, T
     assert_true(play_lead(played, 10));
 }
 
-TEST(test_the_person_learns_that_noctua_has_stopped_trying_without_dns, TOLD) {
+static void wait_for_dns(void) {
     kill_east_after_two_fruitless_cut_overs();
     played->input.readings[0].zones_fail = true;
     group_service(played)->ruling.has_come_back = true;
     assert_false(play_lead(played, 2));
+}
+
+TEST(test_the_person_learns_that_noctua_has_stopped_trying_without_dns, TOLD) {
+    wait_for_dns();
     expect_said(document_status, "summary", "Noctua waits up to an hour for DNS");
     uint64_t wait_s = (policy_flapping_end_ms(played->state, 0) - played->wall_ms) / 1000;
     assert_in_range(wait_s, 6 * CONFIRM_S, 7 * CONFIRM_S);
     assert_false(play_lead(played, 10 * CONFIRM_S));
     expect_said(document_status, "summary", "Noctua waits up to an hour for DNS");
+}
+
+TEST(test_no_move_is_announced_while_noctua_waits_for_dns, TOLD) {
+    wait_for_dns();
+    for (int i = 0; i < 8; i++) {
+        assert_false(play_lead(played, CONFIRM_S));
+        expect_said(document_status, "summary", "Noctua waits up to an hour for DNS");
+    }
+}
+
+TEST(test_the_end_of_the_wait_after_fruitless_cut_overs_is_not_called_cooldown, TOLD) {
+    kill_east_after_two_fruitless_cut_overs();
+    assert_false(play_lead(played, 3 * CONFIRM_S + 5));
+    expect_said(document_status, "summary", "the wait between moves ends at");
 }
 
 TEST(test_a_ruling_from_before_the_death_is_not_told_as_several_tries, TOLD) {
@@ -441,6 +459,19 @@ TEST(test_a_ruling_from_before_the_death_is_not_told_as_several_tries, TOLD) {
     group_service(played)->ruling.regions[WEST].lack = REASON_NO_DNS;
     expect_said(document_status, "summary", reason_text(REASON_NO_DNS));
     assert_null(strstr(json_string_value(at("summary")), "several tries"));
+}
+
+TEST(test_the_gates_do_not_blame_a_standby_that_only_lacks_dns, TOLD) {
+    played = play_open(WITH_SET);
+    played->input.readings[0].zones_fail = true;
+    play_errors(played, EAST, ERRORS_TOO_MANY, false);
+    play_errors(played, WEST, ERRORS_FEW, true);
+    assert_false(play_lead(played, 2 * CONFIRM_S));
+    expect_said(explanation_of_service, "failing.0", "target_healthy");
+    assert_int_equal(json_array_size(at("failing")), 1);
+    char *gates = json_dumps(at("gates"), JSON_COMPACT);
+    assert_non_null(strstr(gates, "\"target_healthy\",\"value\":\"no destination\""));
+    free(gates);
 }
 
 TEST(test_a_failed_runbook_does_not_hide_an_open_failover, TOLD) {

@@ -104,6 +104,22 @@ TEST(test_move_held_by_a_gate, set_up, tear_down) {
     leave(&tester);
 }
 
+TEST(test_a_move_without_a_destination_names_the_rules_reason, set_up, tear_down) {
+    static struct tester tester;
+    Noctua__MoveRequest move;
+    Noctua__Request request;
+    open_as(&tester, OPERATOR);
+    (void)group_run(&node.group, WITHOUT_EAST, east_down, 10, 1000, NULL);
+    struct service *s = group_service(&node.group);
+    s->ruling = (struct ruling){.suspect_index = s->suspect.index};
+    s->ruling.regions[WEST].lack = REASON_NO_DNS;
+    make_move(&request, &move, "", true);
+    const Noctua__Reply *reply = ask(&tester, &request);
+    expect(reply, 3, "NO_REGION");
+    assert_non_null(strstr(reply->message, "us-west-2 can't get the users while DNS can't be"));
+    leave(&tester);
+}
+
 static const Noctua__Reply *ask_to_prepare(struct tester *tester) {
     Noctua__MoveRequest move;
     Noctua__Request request;

@@ -169,6 +169,9 @@ _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
  * hasn't yet been up for the time `confirm` (core/steady.h). */
 #define GATE_TARGET_WAS_DOWN (UINT64_MAX - 1)
 
+/* The gate target_healthy fails with this value if no region can take the service. */
+#define GATE_TARGET_IS_NONE (UINT64_MAX - 2)
+
 /* The gate mongo_config fails with this value if the only members that answer are those that a
  * forced reconfiguration left out of the replica set. */
 #define GATE_CONFIG_OF_OLD_SIDE UINT64_MAX

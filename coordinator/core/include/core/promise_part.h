@@ -15,7 +15,7 @@ enum promise_part {
     PART_RUNBOOK,   /* the runbook `before_switch` */
     PART_COPIES,    /* enough pods, tasks or instances start in the new region */
     PART_SWITCH,    /* the active region changes, and the changes of the records are sent */
-    PART_SERVER,    /* an own zone's primary name server died with the region, and must return */
+    PART_SERVER,    /* DNS can't be changed, or an own zone's primary dies with the region */
     PART_DNS,       /* the changed records reach all name servers */
     PART_TTL,       /* resolvers forget the old answer */
     /* For a service without DNS records, load balancers learn of the switch by polling the nodes'

@@ -40,6 +40,9 @@ struct move_preview {
 /* Returns the destination that the policy would choose now. It is used when a person asks for a
  * move without naming a destination. Returns NONE_INDEX if no region is fit. */
 uint32_t preview_choose_destination(const struct facts *facts, uint32_t service);
+/* The same, and stores the gate that each region fails, or GATE_COUNT, in `why_not`. */
+uint32_t preview_judge_regions(const struct facts *facts, uint32_t service,
+                               enum gate why_not[REGION_MAX]);
 
 /* Previews a move or an adoption that an operator asks for, with region `to` as the destination. A
  * failing gate isn't an error; it is recorded in *ret.
