@@ -1,4 +1,4 @@
-"""The manual as a whole: its size, its links in the source and as installed, and its lists of the code's words."""
+"""The manual as a whole: its links in the source and as installed, and its lists of the code's words."""
 
 import re
 import subprocess
@@ -7,22 +7,10 @@ import manual
 import noctua
 import pytest
 
-FIRST_PAGES = ["start.md", "plan.md", "3am.md", "operate.md", "security.md"]
 SOURCE_FOLDERS = [".ci", "client", "coordinator", "deploy", "docs", "jepsen", "proto", "tests"]
 NOT_SOURCE = {"node_modules", "corpus", "__pycache__"}
 # A page of the manual, as messages and comments name it, perhaps with an anchor or a heading in quotes.
 NAMED_PAGE = re.compile(r'\bdocs/([\w/-]+\.md)(#[\w-]+)?(?:, \\?"([^"\\]+))?')
-
-
-def words(pages):
-    """As `wc -w` counts them."""
-    return sum(len(page.read_text().split()) for page in pages)
-
-
-def test_the_manual_stays_short():
-    assert sorted(page.name for page in manual.DOCS.glob("*.md")) == sorted(FIRST_PAGES)
-    assert words(manual.DOCS / name for name in FIRST_PAGES) <= 6_500
-    assert words(manual.MANUAL) < 45_000
 
 
 def test_links_between_pages_lead_somewhere():

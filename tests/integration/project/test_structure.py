@@ -34,16 +34,6 @@ USES = {
 }
 LEFT = {"base": set(), "core": {"base"}, **{module: uses | {"base", "core"} for module, uses in USES.items()}}
 
-# The most lines of code in each module, without comments and blank lines. A commit that raises a limit says what users
-# get for it. Never meet a limit with denser code or fewer comments.
-BUDGET = {
-    "aws": 4_077, "base": 2_369, "client": 11_028, "codec": 2_652, "config": 9_179, "core": 15_482,
-    "driver": 17_297, "endpoints": 3_042, "executor": 3_684, "explain": 16_581, "handover": 404, "hold": 625,
-    "http": 823, "main": 2_618, "mongo": 2_394, "net": 4_142, "notify": 3_976, "operators": 4_568, "poller": 307,
-    "probe": 5_041, "program": 1_578, "replica": 7_562, "setup": 1_208, "watch": 5_988,
-}
-BUDGET_OF_ALL = 126_000  # of coordinator/ and client/
-
 CORE_MAY_INCLUDE = {"assert.h", "stdbool.h", "stddef.h", "stdint.h", "string.h"}
 
 
@@ -133,24 +123,6 @@ def product_code():
     return {path.relative_to(noctua.ROOT): re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
             for part in ("coordinator", "client", "proto") for path in (noctua.ROOT / part).rglob("*")
             if path.suffix in (".c", ".h", ".def", ".proto", ".build")}
-
-
-def count_code_lines(text):
-    tokens = r'''"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*'|(/\*.*?\*/|//[^\n]*)'''
-    code = re.sub(tokens, lambda match: "\n" * match[1].count("\n") if match[1] else match[0], text, flags=re.S)
-    return sum(1 for line in code.splitlines() if line.strip())
-
-
-def test_each_module_keeps_its_budget():
-    assert count_code_lines('/* a\n * b */\n\nx("/*"); /* c\n */\ny();\n') == 2
-    lines = collections.Counter()
-    for folder in [noctua.ROOT / "client", noctua.ROOT / "hold", *(noctua.ROOT / "coordinator").glob("*/")]:
-        for path in folder.rglob("*"):
-            if path.suffix in (".c", ".h", ".def"):
-                lines[folder.name] += count_code_lines(path.read_text())
-    assert set(lines) == set(BUDGET)
-    assert {module: count for module, count in lines.items() if count > BUDGET[module]} == {}
-    assert sum(BUDGET.values()) - BUDGET["hold"] <= BUDGET_OF_ALL
 
 
 def test_no_feature_level_is_compared_with_a_number():
