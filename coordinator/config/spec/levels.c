@@ -16,7 +16,7 @@
 #include "core/features.h"
 #include "core/limits.h"
 
-#define LEVELS_RELEASED 4
+#define LEVELS_RELEASED 5
 #define PATH_SIZE ERROR_MESSAGE_MAX
 
 /* Both kinds of text are lists with blanks between their items. */
@@ -38,7 +38,7 @@ static const struct released_mapping released[] = {
     {"spec.services.*",
      {"owner mode=observe|advise|auto home targets checks mongo dns policy objectives plan "
       "capacity",
-      "runbooks notify", "before_switch backups", "public_url"}},
+      "runbooks notify", "before_switch backups", "public_url", "databases"}},
     {"spec.services.*.checks.*",
      {"url expect match interval timeout fall rise critical standby=up|skip keep_alive insecure ca "
       "cert key server_name",
@@ -49,6 +49,8 @@ static const struct released_mapping released[] = {
      {"uri credentials region_tag max_lag max_lag_age write_check on_majority_lost=ask|never "
       "on_own_election=page|follow interval timeout fall rise",
       "", "steer=config|primary|none"}},
+    {"spec.services.*.databases.*",
+     {"", "", "", "", "program interval timeout max_lag max_lag_age"}},
     {"spec.services.*.dns spec.services.*.dns[]",
      {"zone role external_id fence mode records", "latch", "", "server server_region key"}},
     {"spec.services.*.dns.records.* spec.services.*.dns[].records.*",

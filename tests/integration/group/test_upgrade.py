@@ -248,6 +248,12 @@ def check_limits_of(group, release, backup):
     spec = group.directory / "spec.yaml"
     old, new, ours, theirs = beyond(release)
     spec.write_text(spec.read_text().replace(old, new, 1))
+    if release.name == "0.6.0.5":  # it can read every spec
+        group.ctl("spec", "apply", spec, "--dry-run")
+        lead(group, "n2")
+        group.ctl("spec", "apply", spec, "--dry-run")
+        group.ctl("backup", backup)
+        return
     if release.name == "0.5.0.4":  # it can read that change, and makes backups
         watched = spec.with_name("watched.yaml")
         watched.write_text(spec.read_text().replace("    mongo:\n", f"{DATABASES}    mongo:\n", 1))

@@ -45,12 +45,15 @@ TEST(new_keys_and_words_are_named) {
         {SERVICE("capacity: {app: {ready_by: load_balancer}}"), 4,
          "`services.shop.capacity.app.ready_by`"},
         {SERVICE("backups: {db: {at: a, time_zone: b}}"), 4, "`services.shop.backups.db.at`"},
+        {SERVICE("databases: {db: {program: a, interval: b, timeout: c, max_lag: d, "
+                 "max_lag_age: e}}"),
+         5, "`services.shop.databases`"},
         /* Keys and words that no version has yet; and parts and neighbours of old ones. */
-        {"tomorrow: 1", 5, "`tomorrow`"},
-        {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 5, "`services.shop.dns.records.a.com.tt`"},
-        {SERVICE("homes: a"), 5, "`services.shop.homes`"},
-        {SERVICE("auto: a"), 5, "`services.shop.auto`"},
-        {SERVICE("mode: home"), 5, "`services.shop.mode: home`"},
+        {"tomorrow: 1", 6, "`tomorrow`"},
+        {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 6, "`services.shop.dns.records.a.com.tt`"},
+        {SERVICE("homes: a"), 6, "`services.shop.homes`"},
+        {SERVICE("auto: a"), 6, "`services.shop.auto`"},
+        {SERVICE("mode: home"), 6, "`services.shop.mode: home`"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {
         struct error error = {ERROR_OK, ""};
