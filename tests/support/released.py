@@ -1,4 +1,4 @@
-"""The daemons of releases, built from git's history: tests of upgrades start from them."""
+"""The programs of releases, built from git's history: tests of upgrades start from them."""
 
 import fcntl
 import hashlib
@@ -17,6 +17,7 @@ ALL = sorted((d for d in (noctua.ROOT / "tests" / "released").glob("[0-9]*")
              key=lambda d: [int(n) for n in d.name.split(".")])
 FIRST, LAST = ALL[0], ALL[-1]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "noctua" / "released"
+TARGETS = {"noctuad": "coordinator/main/noctuad", "noctuactl": "client/noctuactl"}
 
 
 def commit_of(release):
@@ -40,23 +41,32 @@ def chart(directory):
 
 
 def noctuad(release=LAST):
-    """Built once, into a cache that all clones share."""
+    return program(release, "noctuad")
+
+
+def noctuactl(release=LAST):
+    return program(release, "noctuactl")
+
+
+def program(release, name):
+    """A release is built once, into a cache that all clones share."""
     commit = commit_of(release)
     recipe = [noctua.ROOT / "deploy" / "bootstrap" / "raft", Path(__file__), Path("/etc/os-release")]
     digest = hashlib.sha256(b"".join(path.read_bytes() for path in recipe)).hexdigest()
-    kept = CACHE / f"{commit[:12]}-{digest[:12]}"
-    program = noctua.ROOT / "build" / "released" / release.name / "noctuad"
-    for folder in (CACHE, program.parent):
+    kept = {each: CACHE / f"{commit[:12]}-{digest[:12]}-{each}" for each in TARGETS}
+    copy = noctua.ROOT / "build" / "released" / release.name / name
+    for folder in (CACHE, copy.parent):
         folder.mkdir(parents=True, exist_ok=True)
     with open(CACHE / f"{release.name}.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
-        if not kept.exists():
-            with tempfile.TemporaryDirectory(dir=program.parent) as directory:
+        if not kept[name].exists():
+            with tempfile.TemporaryDirectory(dir=copy.parent) as directory:
                 build(commit, Path(directory))
-                copy_whole(Path(directory) / "build" / "coordinator" / "main" / "noctuad", kept)
-        if not program.exists():
-            copy_whole(kept, program)
-    return program
+                for each, target in TARGETS.items():
+                    copy_whole(Path(directory) / "build" / target, kept[each])
+        if not copy.exists():
+            copy_whole(kept[name], copy)
+    return copy
 
 
 def copy_whole(source, target):
@@ -65,7 +75,7 @@ def copy_whole(source, target):
 
 
 def build(commit, directory):
-    """The daemon alone, hardly optimised, with this tree's libraft. `git archive` only reads."""
+    """The daemon and the client alone, hardly optimised, with this tree's libraft. `git archive` only reads."""
     source = directory / "source"
     (source / "build").mkdir(parents=True)
     (source / "build" / "deps").symlink_to(noctua.ROOT / "build" / "deps")
@@ -80,7 +90,7 @@ def build(commit, directory):
         ["tar", "-xf", archive, "-C", source],
         ["meson", "setup", "--buildtype=plain", "-Db_ndebug=false", "-Dwerror=false",
          f"--pkg-config-path={directory}", directory / "build", source],
-        ["ninja", "-C", directory / "build", "coordinator/main/noctuad"],
+        ["ninja", "-C", directory / "build", *TARGETS.values()],
     ):
         done = subprocess.run(step, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               check=False)
