@@ -82,6 +82,7 @@ static DEFINE_TABLE(recover_command_table, struct command_recover, recover_comma
     ROW_MESSAGE(struct command_recover, node, configured_node_table),
     ROW_TIME(struct command_recover, copy_wall_ms),
     ROW_BOOL(struct command_recover, from_backup),
+    ROW_BOOL(struct command_recover, has_large_epochs),
 );
 
 static DEFINE_TABLE(superseded_command_table, struct command_superseded, superseded_command,

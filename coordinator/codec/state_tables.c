@@ -437,5 +437,6 @@ DEFINE_TABLE(state_table, struct state, state,
     ROW_INDEX(struct state, run_day_count),
     ROW_RING(struct state, run_days, run_day_count, run_day_table),
     ROW_MESSAGE(struct state, recovery, recovery_table),
+    ROW_COUNTED_NUMBERS(struct state, removed_nodes, removed_node_count, BIND_ID_MAX),
 );
 /* clang-format on */

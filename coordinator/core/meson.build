@@ -7,6 +7,7 @@ core_sources = files(
   'database.c',
   'debts.c',
   'early_raise.c',
+  'epoch.c',
   'execution.c',
   'fence.c',
   'lease.c',

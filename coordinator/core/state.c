@@ -22,6 +22,15 @@ uint32_t state_find_node(const struct state *state, uint64_t id) {
     return NONE_INDEX;
 }
 
+bool state_has_removed(const struct state *state, uint64_t node_id) {
+    for (uint32_t i = 0; i < state->removed_node_count; i++) {
+        if (state->removed_nodes[i] == node_id) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint32_t state_find_node_name(const struct state *state, const char *name) {
     for (uint32_t i = 0; i < state->node_count; i++) {
         if (text_equal(state->nodes[i].name, name)) {

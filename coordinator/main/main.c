@@ -56,7 +56,8 @@ enum {
     KEY_SHOW,
     KEY_TRY,
     KEY_DRY,
-    KEY_YES
+    KEY_YES,
+    KEY_LARGE_EPOCHS
 };
 
 static const struct argp_option options[] = {
@@ -70,6 +71,8 @@ static const struct argp_option options[] = {
     {"try", KEY_TRY, NULL, 0, "restore: test the backup in memory, on any machine", 0},
     {"dry-run", KEY_DRY, NULL, 0, "recover, restore: check and explain, but change nothing", 0},
     {"yes", KEY_YES, NULL, 0, "recover, restore: don't ask", 0},
+    {"large-epochs", KEY_LARGE_EPOCHS, NULL, 0,
+     "recover, restore: go on with epochs of 13 digits, which need 64 bits", 0},
     {"last-word", KEY_LAST_WORD, "WHY", OPTION_HIDDEN, "page that this node has stopped, and exit",
      0},
     {"print-config-reference", KEY_REFERENCE, NULL, 0, "print every key of the configuration", 0},
@@ -126,13 +129,15 @@ static void take_word(const char *word, struct argp_state *state) {
 static void check_recovery_words(struct argp_state *state) {
     const struct arguments *arguments = state->input;
     const struct recover_request *request = &arguments->recover;
-    bool has_option = request->shows_only || request->is_dry || request->is_confirmed;
+    bool has_option = request->shows_only || request->is_dry || request->is_confirmed ||
+                      request->wants_large_epochs;
     if (arguments->mode == MODE_RESTORE && arguments->file == NULL) {
         argp_error(state, "restore needs the file that `noctuactl backup` has written");
     } else if (request->only_tries && arguments->mode != MODE_RESTORE) {
         argp_error(state, "--try belongs to restore");
     } else if (has_option && arguments->mode != MODE_RECOVER && arguments->mode != MODE_RESTORE) {
-        argp_error(state, "--show, --dry-run and --yes belong to recover and restore");
+        argp_error(state,
+                   "--show, --dry-run, --large-epochs and --yes belong to recover and restore");
     }
 }
 
@@ -169,6 +174,9 @@ static error_t parse_option(int key, char *argument, struct argp_state *state) {
         return 0;
     case KEY_YES:
         arguments->recover.is_confirmed = true;
+        return 0;
+    case KEY_LARGE_EPOCHS:
+        arguments->recover.wants_large_epochs = true;
         return 0;
     case ARGP_KEY_END:
         check_recovery_words(state);

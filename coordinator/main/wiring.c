@@ -35,12 +35,15 @@ static void add_inspections(void *context, struct policy_input *input) {
     const struct noctuad *node = context;
     inspector_add_fences(node->inspector, input);
     fence_watch_add_fences(node->fence_watch, input);
-    /* A newer group's word counts like its fence at every service. Its epochs began at its clock.
-     */
+    /* A newer group's word counts like its fence at every service, but names no epoch. */
     uint64_t told = replica_told_incarnation(node->replica);
+    if (told == 0) {
+        /* Otherwise a person has started this stopped group again, to take the services back. */
+        fence_watch_hold_level(node->fence_watch, input);
+    }
     for (uint32_t s = 0; told != 0 && s < node->state->spec.service_count; s++) {
         if (told > input->newest_fences[s].incarnation) {
-            input->newest_fences[s] = (struct newest_fence){told, clock_wall_ms(node->clock)};
+            input->newest_fences[s] = (struct newest_fence){.incarnation = told};
         }
     }
     finder_raise_epochs(node->finder, input->fence_epochs);
@@ -114,6 +117,11 @@ static bool operator_change(void *context, const char *name, bool add, operator_
     uint64_t id = replica_node_id(node->config.cluster, name);
     return add ? replica_add(node->replica, id, callback, callback_context)
                : replica_remove(node->replica, id, callback, callback_context);
+}
+
+static bool operator_was_removed(void *context, const char *name) {
+    const struct noctuad *node = context;
+    return state_has_removed(node->state, replica_node_id(node->config.cluster, name));
 }
 
 static enum error_code operator_pass(void *context, uint64_t node_id, bool answer,
@@ -536,6 +544,7 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
                   .barrier = operator_barrier,
                   .transfer = operator_transfer,
                   .change = operator_change,
+                  .was_removed = operator_was_removed,
                   .pass = operator_pass,
                   .try_messages = operator_try_messages,
                   .test_alarm = operator_test_alarm,

@@ -43,6 +43,7 @@ static const char *guess_stranger(const struct facts *facts, const char *wrong) 
 }
 
 static bool may_add(struct operator_request *request, const struct facts *facts, const char *name) {
+    const struct operator_calls *calls = &request->server->calls;
     const char *near = guess_stranger(facts, name);
     const struct stranger_facts *stranger = find_stranger(facts, name);
     struct quorum now = facts_quorum(facts, NONE_INDEX);
@@ -51,6 +52,11 @@ static bool may_add(struct operator_request *request, const struct facts *facts,
     if (state_find_node_name(facts->state, name) != NONE_INDEX) {
         request_fail(request, EXIT_CODE_REFUSED, "EXISTS", "%s belongs to the group already: %s",
                      name, ADVICE(nodes));
+    } else if (calls->was_removed(calls->context, name)) {
+        request_fail(request, EXIT_CODE_REFUSED, "NO_NODE",
+                     "%s was removed from the group, and could vote twice if it came back. Wipe "
+                     "that machine's data, and add it under a new name: `noctuactl init --add`",
+                     name);
     } else if (stranger == NULL) {
         request_fail(request, EXIT_CODE_REFUSED, "NO_NODE",
                      "%s hasn't told the leader %s its address%s%s. Start it with a bundle from "

@@ -202,6 +202,15 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
                         hello->node, hello->last_log_index, match_index);
         return PEERS_REFUSAL_LOG_BEHIND;
     }
+    /* This refusal isn't final, because it may also hit a member that was added a moment ago. */
+    if (replica_hello_is_of_removed(replica, hello)) {
+        (void)error_set(reason, ERROR_REFUSED,
+                        "node %s was removed from the group: stop it, revoke its certificate, and "
+                        "delete it from `peers`. To use that machine again, wipe it and give it a "
+                        "new name",
+                        hello->node);
+        return PEERS_REFUSAL_OTHER;
+    }
     return PEERS_REFUSAL_NONE;
 }
 
@@ -223,8 +232,10 @@ void replica_on_refused(uint64_t id, enum peers_refusal refusal, const char *rea
      * level is committed. */
     bool for_good = refusal == PEERS_REFUSAL_STORAGE || refusal == PEERS_REFUSAL_INCARNATION ||
                     refusal == PEERS_REFUSAL_VERSION;
-    /* A node of the lost group compares this node with what it remembers, which is void. */
-    bool is_void = refusal != PEERS_REFUSAL_INCARNATION && is_outside_recovery(replica, id);
+    /* A removed node, or a node of the lost group, compares this node with what it remembers, which
+     * is void. */
+    bool is_outside = is_outside_recovery(replica, id) || replica_is_known_outsider(replica, id);
+    bool is_void = refusal != PEERS_REFUSAL_INCARNATION && is_outside;
     if ((for_good || log_behind) && !is_void) {
         replica_fail(replica,
                      refusal == PEERS_REFUSAL_INCARNATION ? ERROR_SUPERSEDED : ERROR_REFUSED,

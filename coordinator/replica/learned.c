@@ -101,6 +101,9 @@ static void learn(struct replica *replica, char *line, bool is_first_hand) {
         have_one_address(&told, &replica_find_peer(replica, replica->id)->config)) {
         return;
     }
+    if (state_has_removed(replica->state, told.id)) {
+        return;
+    }
     struct peer *peer = replica_find_peer(replica, told.id);
     if (peer != NULL && (!is_first_hand || peer->up || !peer->config.is_learned ||
                          have_one_address(&peer->config, &told))) {
@@ -124,6 +127,9 @@ static void learn(struct replica *replica, char *line, bool is_first_hand) {
 
 void replica_learn_peer(struct replica *replica, const char *node, const struct claim *claim) {
     char line[LIST_SIZE] = "";
+    if (replica_claim_may_be_of_removed(replica, replica_node_id(replica->cluster, node), claim)) {
+        return;
+    }
     (void)TEXT_APPEND(line, "%s %s %u", node, claim->host, claim->port);
     learn(replica, line, true);
 }

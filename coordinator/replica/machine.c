@@ -129,14 +129,25 @@ enum error_code replica_each_command(const struct raft_buffer *entry,
     return code;
 }
 
+struct loaded_entry {
+    struct replica *replica;
+    uint64_t log_index;
+};
+
 static void note_command(void *context, const struct command *command) {
-    replica_note_storage(context, command);
+    const struct loaded_entry *entry = context;
+    replica_note_storage(entry->replica, command);
+    if (command->kind == COMMAND_NODES) {
+        entry->replica->loaded_nodes_log_index = entry->log_index;
+    }
 }
 
 /* A decoding error is ignored here. It is reported when the entry is applied. */
-void replica_note_entry(struct replica *replica, const struct raft_buffer *entry) {
+void replica_note_entry(struct replica *replica, uint64_t log_index,
+                        const struct raft_buffer *entry) {
+    struct loaded_entry loaded = {replica, log_index};
     struct error error;
-    (void)replica_each_command(entry, note_command, replica, &error);
+    (void)replica_each_command(entry, note_command, &loaded, &error);
 }
 
 static int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *entry, void **result) {

@@ -20,6 +20,7 @@ replica_dep = declare_dependency(
     'machine.c',
     'mark.c',
     'members.c',
+    'outsiders.c',
     'proposals.c',
     'raft_io.c',
     'receive.c',

@@ -405,7 +405,7 @@ static int io_load(struct raft_io *io, raft_term *term, raft_id *voted_for,
     }
     for (size_t i = 0; i < *count; i++) {
         if ((*entries)[i].type == RAFT_COMMAND) {
-            replica_note_entry(replica, &(*entries)[i].buf);
+            replica_note_entry(replica, *start_index + i, &(*entries)[i].buf);
             if (*snapshot == NULL || *start_index + i > (*snapshot)->index) {
                 replica_keep_loaded(replica, *start_index + i, &(*entries)[i].buf);
             }

@@ -198,7 +198,7 @@ void replica_on_message(uint64_t id, enum peers_message type, const uint8_t *pay
                         size_t size_bytes, void *context) {
     struct replica *replica = context;
     struct peer *peer = replica_find_peer(replica, id);
-    if (peer == NULL || replica_is_mute(replica)) {
+    if (peer == NULL || replica_is_mute(replica) || !replica_accepts_message(replica, id, type)) {
         return;
     }
     switch (type) {
@@ -274,7 +274,8 @@ void replica_send_report(struct replica *replica, const struct report *report) {
 void replica_spread_report(struct replica *replica, const struct report *report) {
     for (uint32_t i = 0; i < replica->peer_count && !replica_is_mute(replica); i++) {
         const struct peer *peer = &replica->peers[i];
-        if (peer->up && peer->config.id != replica->id) {
+        bool is_member = replica_member_of(replica, peer->config.id) != REPLICA_STRANGER;
+        if (peer->up && is_member && peer->config.id != replica->id) {
             send_report(replica, peer->config.id, report);
         }
     }

@@ -481,6 +481,7 @@ enum error_code replica_start(struct replica *replica, struct error *error) {
     }
     replica->io.errmsg[0] = '\0';
     replica->started = true;
+    replica->started_ms = clock_boottime_ms(replica->clock);
     replica_ask_strangers(replica); /* before a first HELLO is refused */
     (void)uv_timer_start(&replica->watch_timer, replica_on_watch, WATCH_INTERVAL_MS,
                          WATCH_INTERVAL_MS);

@@ -16,6 +16,7 @@
  *   members.c      nodes that join and leave
  *   leadership.c   the beginning and end of a term as leader; early elections
  *   hello.c        which peers are accepted, and what a refusal means for this node
+ *   outsiders.c    what newcomers and removed nodes may do
  *   rollback.c     peers whose data directory was restored from an older copy
  *   watch.c        disk failures that libraft doesn't report
  *   status.c       the status that other modules read
@@ -203,6 +204,9 @@ struct peer {
     struct peer_mark mark;
     uint64_t boot;        /* by the HELLO of its present link */
     uint64_t incarnation; /* by the HELLO of its last link */
+    /* The peer's log reaches at least this far, or 0 if it has no log of this group (outsiders.c).
+     */
+    uint64_t shown_log_index;
     /* The boot number under which the peer showed a lower term than before, or 0. */
     uint64_t refused_boot;
     bool went_back;        /* it was refused for lost data, and hasn't been accepted since */
@@ -286,6 +290,7 @@ struct replica {
      * raft_uv's own functions, which ours call. */
     struct raft_io disk;
     bool io_made, raft_made, started;
+    uint64_t started_ms;
     raft_io_tick_cb tick;
     raft_io_recv_cb receive;
     raft_io_close_cb io_closed;
@@ -306,12 +311,13 @@ struct replica {
     uint64_t outgoing_count;
 
     /* loaded.c */
-    struct buffer loaded;         /* the entries behind the snapshot, as they were at the start */
-    uint64_t loaded_log_index;    /* where the log ended then */
-    uint64_t loaded_incarnation;  /* as that log proves it, or 0 (hello.c) */
-    struct claim loaded_claim;    /* of the state after that log, once it was needed */
-    uint64_t told_incarnation;    /* storage_read_successor */
-    uint64_t saved_members_index; /* the log index of the members in the file `peers`, or 0 */
+    struct buffer loaded;      /* the entries behind the snapshot, as they were at the start */
+    uint64_t loaded_log_index; /* where the log ended then */
+    uint64_t loaded_nodes_log_index; /* of the last NODES in that log, or 0 */
+    uint64_t loaded_incarnation;     /* as that log proves it, or 0 (hello.c) */
+    struct claim loaded_claim;       /* of the state after that log, once it was needed */
+    uint64_t told_incarnation;       /* storage_read_successor */
+    uint64_t saved_members_index;    /* the log index of the members in the file `peers`, or 0 */
 
     /* the snapshot that must wait (guards.c) */
     bool has_held;
@@ -483,8 +489,9 @@ void replica_heap_set(void);
 
 /* machine.c */
 void replica_machine_init(struct replica *replica);
-/* Calls replica_note_storage for each command of an entry that was loaded from disk. */
-void replica_note_entry(struct replica *replica, const struct raft_buffer *entry);
+/* Takes note of the commands NODES in an entry that was loaded from disk. */
+void replica_note_entry(struct replica *replica, uint64_t log_index,
+                        const struct raft_buffer *entry);
 /* Decodes the entry's commands, in their order, up to the first that can't be decoded. */
 enum error_code replica_each_command(const struct raft_buffer *entry,
                                      void (*visit)(void *context, const struct command *command),
@@ -599,6 +606,19 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
                                        void *context);
 void replica_on_refused(uint64_t id, enum peers_refusal refusal, const char *reason, void *context);
 
+/* outsiders.c */
+/* Returns where the node's log ends, or 0 if the HELLO shows no log of this group. */
+uint64_t replica_shown_log_index(const struct replica *replica, const struct peer_hello *hello);
+bool replica_hello_is_of_removed(const struct replica *replica, const struct peer_hello *hello);
+/* If this returns true, the claim must not make its node a peer. */
+bool replica_claim_may_be_of_removed(struct replica *replica, uint64_t id,
+                                     const struct claim *claim);
+/* Returns whether this node is sure that node `id` is no member. */
+bool replica_is_known_outsider(struct replica *replica, uint64_t id);
+bool replica_accepts_message(struct replica *replica, uint64_t id, enum peers_message type);
+/* Closes the links to nodes that have turned out to be removed since their HELLO. */
+void replica_unlink_removed(struct replica *replica);
+
 /* rollback.c */
 enum error_code replica_open_peer_marks(struct replica *replica, struct error *error);
 /* Returns whether the peer's HELLO shows that it has lost data, and the peer must be refused for
@@ -630,7 +650,8 @@ enum error_code links_create_peers(const struct replica_options *options,
 
 /* --- learned.c --- */
 
-/* Makes the node that has sent the claim a peer, unless the configuration names it. */
+/* Makes the node that has sent the claim a peer, unless the configuration names it or it was
+ * removed. */
 void replica_learn_peer(struct replica *replica, const char *node, const struct claim *claim);
 void replica_receive_addresses(struct replica *replica, const uint8_t *payload, size_t size_bytes);
 /* Sends and saves the members' addresses, where the members have changed since. */

@@ -123,6 +123,7 @@ void replica_on_watch(uv_timer_t *timer) {
                      replica->storage.directory);
     }
     replica_send_notes(replica);
+    replica_unlink_removed(replica);
     replica_ask_strangers(replica);
     replica_share_addresses(replica);
     replica_resend_snapshots(replica);

@@ -190,7 +190,8 @@ static enum error_code ask_person(struct work *work) {
 static enum error_code make_group(struct work *work) {
     const struct recover_source *source = &work->source;
     const struct command_recover recover = {.copy_wall_ms = source->wall_ms,
-                                            .from_backup = source->backup != NULL};
+                                            .from_backup = source->backup != NULL,
+                                            .has_large_epochs = work->request->wants_large_epochs};
     char old_log[PATH_MAX];
     assert(source->state != NULL);
     if (work->held.state == NULL &&
@@ -230,6 +231,9 @@ static enum error_code prepare(struct work *work, bool *ret_is_due) {
     }
     if (check_is_alone(work) != ERROR_OK) {
         return work->error.code;
+    }
+    if (!request->wants_large_epochs) {
+        recover_warn_of_large_epochs(&work->source);
     }
     recover_print_terms(work->node, &work->source);
     if (request->is_dry) {

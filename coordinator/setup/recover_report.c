@@ -6,6 +6,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "core/epoch.h"
 #include "explain/words.h"
 
 #define NAMES_SIZE ((size_t)2 * NODE_MAX * (NAME_SIZE + 2))
@@ -114,6 +115,20 @@ static bool is_peer(const struct replica_options *options, const char *name) {
         is = is || text_equal(options->peers[i].name, name);
     }
     return is;
+}
+
+/* Release 0.6.0 can't read a state of a later level, so it can't have recovered such a group. */
+void recover_warn_of_large_epochs(const struct recover_source *source) {
+    const struct state *state = source->state;
+    bool has_small_epoch = false;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        has_small_epoch = has_small_epoch || !epoch_is_large(state->services[s].epoch);
+    }
+    if (has_small_epoch && !state_has(state, FEATURE_SMALL_EPOCHS)) {
+        (void)printf(
+            "If Noctua 0.6.0 has recovered this group since, your writers have seen epochs\n"
+            "of 13 digits. Then add --large-epochs, so that the new epochs are higher.\n");
+    }
 }
 
 void recover_print_terms(const struct noctuad *node, const struct recover_source *source) {

@@ -39,7 +39,15 @@ static bool judge_fence(const struct state *state, const struct service *service
                        fence.epoch, service->epoch);
         return false;
     }
-    if (!ours || fence.incarnation > incarnation) {
+    if (ours && fence.incarnation > incarnation) {
+        (void)snprintf(finding->words, sizeof finding->words,
+                       "the fence is %.150s, not this service's but a newer group's. If that group "
+                       "is gone, delete the fence first",
+                       reading->fence);
+        finding->facts.remedy = TARGET_REMEDY_ADOPT;
+        return false;
+    }
+    if (!ours) {
         (void)snprintf(finding->words, sizeof finding->words,
                        "the fence is %.150s, not this service's",
                        reading->fence_present ? reading->fence : "gone");

@@ -67,6 +67,11 @@ static bool transfer(void *context, uint64_t node_id, operator_barrier_cb callba
     return true;
 }
 
+static bool was_removed(void *context, const char *node) {
+    (void)context;
+    return node[0] == 'r';
+}
+
 static bool change(void *context, const char *node, bool add, operator_barrier_cb callback,
                    void *callback_context) {
     (void)node;
@@ -181,6 +186,7 @@ static struct operator_server *make_server(void) {
                       .barrier = wait_for_barrier,
                       .transfer = transfer,
                       .change = change,
+                      .was_removed = was_removed,
                       .pass = pass,
                       .try_messages = try_messages,
                       .test_alarm = test_alarm,

@@ -148,6 +148,19 @@ static void correct_region(struct apply *a, uint32_t node, const char *old_regio
     event->value = a->command->nodes.count;
 }
 
+static void remember_removed_nodes(struct state *state, const struct node *old,
+                                   uint32_t old_count) {
+    for (uint32_t o = 0; o < old_count; o++) {
+        if (state_find_node(state, old[o].id) != NONE_INDEX) {
+            continue;
+        }
+        memmove(&state->removed_nodes[1], &state->removed_nodes[0],
+                sizeof state->removed_nodes - sizeof state->removed_nodes[0]);
+        state->removed_nodes[0] = old[o].id;
+        state->removed_node_count += state->removed_node_count < REMOVED_NODE_MAX;
+    }
+}
+
 enum core_error apply_nodes(struct apply *a) {
     enum core_error error = check_nodes(a);
     if (error != CORE_OK) {
@@ -176,6 +189,9 @@ enum core_error apply_nodes(struct apply *a) {
     memcpy(state->cluster, c->cluster, sizeof state->cluster);
     state->incarnation = c->incarnation;
     reindex_opinions(state, old, old_count);
+    if (state_has(state, FEATURE_REMOVED_NODES)) {
+        remember_removed_nodes(state, old, old_count);
+    }
     event_add(a, EVENT_NODES)->value = c->count;
     for (uint32_t i = 0; i < c->count; i++) {
         for (uint32_t o = 0; o < old_count; o++) {

@@ -15,9 +15,8 @@
 #include "base/text.h"
 #include "core/adoption.h"
 #include "core/before_switch.h"
+#include "core/epoch.h"
 #include "words.h"
-
-#define INCARNATION_SPREAD 1000
 
 static bool is_under_way(const struct execution *execution) {
     return execution->begun_index != 0 && execution_is_moving(execution);
@@ -94,10 +93,6 @@ static void forget_present(struct service *s) {
     memset(s->down_ms, 0, sizeof s->down_ms);
 }
 
-static uint64_t within_jump(uint64_t number) {
-    return number <= JUMP_MAX ? number : 0;
-}
-
 /* Ends all work on the service, and its adoption. */
 static void let_go(struct apply *a, uint32_t service, const char *why) {
     struct state *state = a->state;
@@ -123,11 +118,11 @@ void service_give_up(struct apply *a, uint32_t service, uint64_t incarnation, ui
     s->successor = incarnation;
     /* The successor may come from a backup with an earlier spec, and grant that spec's leases. */
     s->longest_lease_ms = larger(s->longest_lease_ms, s->former_lease_ms);
-    /* Other groups may have used epochs that no fence shows, but none far ahead of the clock. The
-     * last term keeps apart two groups that give the service up at the same time. */
-    uint64_t seen = larger(larger(s->epoch, incarnation), within_jump(epoch)) + RECOVER_EPOCHS;
-    s->epoch =
-        larger(seen, within_jump(a->command->wall_ms)) + a->state->incarnation % INCARNATION_SPREAD;
+    uint64_t seen = larger(s->epoch, epoch <= JUMP_MAX ? epoch : 0);
+    uint64_t group = a->state->incarnation;
+    s->epoch = state_has(a->state, FEATURE_SMALL_EPOCHS)
+                   ? epoch_after_giving_up(seen, incarnation, group, a->command->wall_ms)
+                   : epoch_large_after_giving_up(seen, incarnation, group, a->command->wall_ms);
     event_add_service(a, EVENT_SUPERSEDED, service)->value = incarnation;
 }
 
@@ -149,8 +144,16 @@ enum core_error apply_superseded(struct apply *a) {
 
 void service_take_back(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
-    if (s->successor > service_incarnation(state, service)) {
-        s->incarnation = s->epoch; /* so that incarnations and epochs have the same order */
+    if (s->successor <= service_incarnation(state, service)) {
+        return;
+    }
+    if (state_has(state, FEATURE_SMALL_EPOCHS)) {
+        /* The adoption may have taken a large epoch from a fence that is older than the successor.
+         */
+        s->incarnation =
+            larger(epoch_to_incarnation(s->epoch), s->successor + 1);
+    } else {
+        s->incarnation = s->epoch;
     }
 }
 
@@ -186,6 +189,9 @@ static void keep_only_node(struct apply *a) {
     state->node_count = 1;
     state->nodes_index = a->index;
     state->leader_id = 0;
+    /* Nodes of the lost group have another incarnation, which keeps them out. */
+    memset(state->removed_nodes, 0, sizeof state->removed_nodes);
+    state->removed_node_count = 0;
 }
 
 enum core_error apply_recover(struct apply *a) {
@@ -194,7 +200,6 @@ enum core_error apply_recover(struct apply *a) {
     if (!state_has(state, FEATURE_RECOVER)) {
         return CORE_NOT_SUPPORTED;
     }
-    uint64_t least_epoch = within_jump(a->command->wall_ms);
     uint64_t highest = claim_of_state(state).incarnation;
     if (c->incarnation <= highest || c->incarnation > TIME_MAX_MS || c->node.id == 0 ||
         !text_is_name(c->node.name, NAME_SIZE - 1)) {
@@ -206,7 +211,7 @@ enum core_error apply_recover(struct apply *a) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         struct service *service = &state->services[s];
         let_go(a, s, WORDS_RECOVERED);
-        service->epoch = larger(service->epoch + RECOVER_EPOCHS, least_epoch);
+        service->epoch = epoch_after_recovery(service->epoch, c, a->command->wall_ms);
         service->incarnation = service->successor = 0;
     }
     remember_incarnation(&state->recovery, state->incarnation);
@@ -216,7 +221,7 @@ enum core_error apply_recover(struct apply *a) {
     record_recovery(a);
     keep_only_node(a);
     state->incarnation = c->incarnation;
-    state->epoch_floor = larger(state->epoch_floor + RECOVER_EPOCHS, least_epoch);
+    state->epoch_floor = epoch_after_recovery(state->epoch_floor, c, a->command->wall_ms);
     state->halted = true; /* the copy may lack a veto */
     return CORE_OK;
 }

@@ -46,14 +46,26 @@ static void propose_nodes(struct policy_round *r) {
     }
 }
 
-/* Proposes FEATURE when every node has reported that it supports a higher feature level. */
-static void propose_feature(struct policy_round *r) {
+static uint32_t find_supported_level(const struct state *state, const struct policy_input *input) {
     uint32_t level = FEATURE_LEVEL_NEWEST;
-    for (uint32_t n = 0; n < r->state->node_count; n++) {
-        const struct report *report = r->input->reports[n];
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        const struct report *report = input->reports[n];
         uint32_t supported = report == NULL ? 0 : report->feature_level;
         level = supported < level ? supported : level;
     }
+    return level;
+}
+
+bool policy_level_waits(const struct state *state, const struct policy_input *input) {
+    bool may_give_up = input->newer_fenced != 0 || input->unread_fenced != 0;
+    return may_give_up && level_has(find_supported_level(state, input), FEATURE_SUCCESSORS);
+}
+
+/* Proposes FEATURE when every node has reported that it supports a higher feature level. */
+static void propose_feature(struct policy_round *r) {
+    uint32_t level = policy_level_waits(r->state, r->input)
+                         ? feature_first_level(FEATURE_SUCCESSORS) - 1
+                         : find_supported_level(r->state, r->input);
     if (level > r->state->feature_level) {
         struct command *command = add_proposal(r, COMMAND_FEATURE);
         if (command != NULL) {

@@ -11,6 +11,7 @@ import time
 import manual
 import noctua
 import pytest
+import released
 from conftest import serve
 from links import Network
 from noctua import ADDRESSES, wait_until
@@ -138,7 +139,7 @@ def test_a_mistaken_restore_is_taken_back(tmp_path, world):
 
             began = time.monotonic()
             type_in(group, TAKE_BACK)
-            assert epoch_in(real, EAST) > mistaken and time.monotonic() - began > 3
+            assert mistaken < epoch_in(real, EAST) < 2**31 and time.monotonic() - began > 3
             wait_until(lambda: answer(other.nodes["n1"], EAST)[0] == 503, 20, "the other group gives it up")
         group.wait_for_end()
         fail_over(group)
@@ -182,7 +183,7 @@ def test_old_nodes_are_asked_and_told_whatever_the_new_node_is_called(tmp_path, 
         real = {"nodes": [node.name for node in old[:2]]}
         wait_until(lambda: "has taken over" in group.ctl("status", check=False, **real).stdout, 30, "it is given up")
         type_in(group, adopt_all(group, 6, "--take-back", **real)["nocturnal"]["command"], "--wait", "30", **real)
-        assert epoch_in(old[0], EAST) > mistaken
+        assert mistaken < epoch_in(old[0], EAST) < 2**31
         # The real nodes have no snapshot yet, so after a restart only their logs know of that.
         old[1].kill(), old[0].kill()
         old[0].start()
@@ -226,7 +227,59 @@ def test_epochs_rise_however_often_one_backup_is_restored(tmp_path, world, has_f
             if region == EAST:
                 fail_over(group)
             epochs.append(epoch_in(group.nodes["n1"], WEST))
-        assert epochs[0] < epochs[1] < epochs[2] < 2**53
+        assert epochs[0] < epochs[1] < epochs[2] < 2**31
+
+
+def test_large_epochs_go_on_and_an_older_backup_can_join_them(tmp_path, world):
+    """0.6.0 gave a recovered group epochs of 13 digits, as the option does. The service has no fence."""
+    def restore_and_adopt(backup, *options):
+        node.kill()
+        shutil.rmtree(node.directory / "data")
+        start_anew(node, "restore", tmp_path / backup, *options)
+        group.ctl("adopt", "nocturnal", "--to", EAST, "--reason", "restored", "--yes", "--wait", "30")
+        return epoch_in(node, EAST)
+
+    with started(tmp_path, world, [EAST]) as group:
+        node = group.nodes["n1"]
+        group.apply_spec(without_dns(group.spec_text(extra=LEASE)).replace("regions:\n", f"regions:\n  {WEST}: {{}}\n"))
+        group.adopt()
+        group.ctl("backup", tmp_path / "small")
+        began_ms = time.time() * 1000
+        first = restore_and_adopt("small", "--large-epochs")
+        group.ctl("backup", tmp_path / "large")
+        assert began_ms < first < restore_and_adopt("large") < restore_and_adopt("small", "--large-epochs") < 2**53
+
+
+def test_the_feature_level_waits_while_it_would_give_a_service_up(tmp_path, world, monkeypatch):
+    """Under 0.5.0, somebody adopted the service from a backup, and threw that machine away."""
+    def warnings():
+        return " ".join(group.ask("nodes")["warnings"])
+
+    with contextlib.ExitStack() as stack:
+        with monkeypatch.context() as patch:
+            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.LAST.with_name("0.5.0.4")))
+            patch.setattr(noctua.Group.wait_for_level, "__defaults__", (4,))
+            group = stack.enter_context(started(tmp_path, world, [EAST], inspect="500ms"))
+        real = group.nodes["n1"]
+        serve(group, text=group.spec_text(extra=LEASE).replace("regions:\n", f"regions:\n  {WEST}: {{}}\n"))
+        group.ctl("backup", tmp_path / "backup")
+        with restored_elsewhere(tmp_path, world, tmp_path / "backup") as other:
+            adopt_all(other)
+            other.wait_for_end()
+
+        real.terminate()
+        fault = world.fault(kind="error", operation="list", code="AccessDenied", status=403, count=0)
+        real.program = noctua.NOCTUAD
+        wait_until(real.start().is_ready, 30, "the node is upgraded")
+        assert "hasn't read the fences of nocturnal" in warnings()
+        world.remove_fault(fault)
+        wait_until(lambda: "a newer group has written a fence of nocturnal" in warnings(), 30, "the fence is read")
+        assert group.ask("version")["feature_level"] == 4 and epoch_in(real, EAST) == 1
+
+        world.edit({"delete": {"Name": f"_noctua-nocturnal.{noctua.DOMAIN}.", "Type": "TXT"}})
+        group.wait_for_level()
+        group.adopt()
+        assert epoch_in(real, EAST) == 2 and warnings() == "" and not real.logged("state_event", kind="superseded")
 
 
 def test_records_that_are_newer_than_the_backup_get_no_advice_to_repair(tmp_path, world):

@@ -10,7 +10,7 @@ RECOVERY_MUTANTS = {
     "recovery-same-epochs": Mutant(
         "a recovery doesn't raise the epochs",
         ["epochs only rise (3)", "epochs are not used again (3)"],
-        [(RECOVER, "        service->epoch = larger(service->epoch + RECOVER_EPOCHS, least_epoch);\n", "")],
+        [(RECOVER, "        service->epoch = epoch_after_recovery(service->epoch, c, a->command->wall_ms);\n", "")],
         options=LOSS,
     ),
     "recovery-same-group": Mutant(
@@ -72,7 +72,7 @@ RECOVERY_MUTANTS = {
     "epochs-from-the-copy": Mutant(
         "a second restore of one backup gives the same epochs",
         ["epochs only rise (3)", "epochs are not used again (3)"],
-        [(RECOVER, "least_epoch = within_jump(a->command->wall_ms)", "least_epoch = 0")],
+        [(RECOVER, "epoch_after_recovery(service->epoch, c, a->command->wall_ms)", "service->epoch + RECOVER_EPOCHS")],
         options=RIVALS,
     ),
     "successor-unnoticed": Mutant(

@@ -46,6 +46,7 @@ foreach name : [
   'recover',
   'adoption',
   'successor',
+  'epoch',
   'remembered',
   'repair',
   'restored',

@@ -9,7 +9,8 @@ static struct command_recover on_n2(const struct group *group) {
     return (struct command_recover){group->state->incarnation + 7,
                                     {.id = 2, .name = "n2", .region = "us-west-2", .storage = {9}},
                                     COPY_WALL_MS,
-                                    true};
+                                    true,
+                                    false};
 }
 
 static void recover(struct group *group) {
@@ -51,8 +52,8 @@ TEST(test_the_spec_and_vetoes_stay_and_the_present_is_forgotten, PLAY) {
     assert_int_equal(now->spec_index, spec_index);
     assert_int_equal(now->move_count, move_count);
     assert_non_null(state_override(now, OVERRIDE_VETO, "nocturnal", NULL));
-    assert_int_equal(service->epoch, group->wall_ms);
-    assert_int_equal(now->epoch_floor, group->wall_ms);
+    assert_in_range(service->epoch, epoch + RECOVER_EPOCHS, INT32_MAX);
+    assert_in_range(now->epoch_floor, RECOVER_EPOCHS, service->epoch);
     assert_false(service->adopted || has_suspect(group));
     assert_int_equal(service->opinions[EAST][0].value, OPINION_UNKNOWN);
     assert_string_equal(service->before.active, "us-east-1");
@@ -211,4 +212,35 @@ TEST(test_the_incarnation_rises_whatever_the_clock_says) {
     assert_int_equal(recovery_choose_incarnation(5000, 9000, 0), 9001);
     assert_int_equal(recovery_choose_incarnation(5000, 1, 0), 5001);
     assert_int_equal(recovery_choose_incarnation(5000, 1, 1999), 6000);
+}
+
+static void remove_last_node(struct group *group) {
+    const struct state *state = group->state;
+    struct command *command = group_new(COMMAND_NODES);
+    struct command_nodes *nodes = &command->nodes;
+    memcpy(nodes->cluster, state->cluster, sizeof nodes->cluster);
+    nodes->incarnation = state->incarnation;
+    nodes->nodes_index = state->nodes_index;
+    nodes->count = state->node_count - 1;
+    for (uint32_t n = 0; n < nodes->count; n++) {
+        nodes->nodes[n].id = state->nodes[n].id;
+        memcpy(nodes->nodes[n].name, state->nodes[n].name, NAME_SIZE);
+        memcpy(nodes->nodes[n].region, state->nodes[n].region, NAME_SIZE);
+        memcpy(nodes->nodes[n].storage, state->nodes[n].storage, sizeof state->nodes[n].storage);
+    }
+    assert_int_equal(group_apply(group, command), CORE_OK);
+}
+
+TEST(test_removed_nodes_are_remembered_from_their_level_until_a_recovery, PLAY) {
+    struct group *group = play_open(0);
+    struct state *now = group->state;
+    uint64_t second = now->nodes[1].id, third = now->nodes[2].id;
+    now->feature_level = feature_first_level(FEATURE_REMOVED_NODES) - 1;
+    remove_last_node(group);
+    now->feature_level++;
+    remove_last_node(group);
+    assert_true(state_has_removed(now, second));
+    assert_false(state_has_removed(now, third) || state_has_removed(now, now->nodes[0].id));
+    recover(group);
+    assert_false(state_has_removed(now, second));
 }

@@ -23,6 +23,7 @@ foreach name : [
   'guards',
   'votes',
   'rollback',
+  'outsiders',
   'disk',
   'stall',
   'kill',

@@ -40,6 +40,7 @@ struct command_recover {
     struct configured_node node; /* the new group's only node */
     uint64_t copy_wall_ms;       /* see struct last_recovery */
     bool from_backup;
+    bool has_large_epochs; /* even for a service whose epoch is small in the copy (core/epoch.h) */
 };
 
 /* The leader has read a fence with this incarnation and epoch at one of the service's targets. */

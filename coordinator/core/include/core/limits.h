@@ -122,11 +122,15 @@
 /* An adoption chooses an epoch that is higher than the epoch of every fence that it finds at the
  * targets. This is the most by which one adoption may raise the service's epoch. */
 #define ADOPT_EPOCHS_MAX UINT64_C(1000000)
-/* RECOVER raises every epoch by this much. A lease shows its epoch without the incarnation, so the
- * new epochs must exceed those of moves that the recovered copy has missed. */
+/* RECOVER raises every epoch by at least this much. A lease shows its epoch without the
+ * incarnation, so the new epochs must exceed those of moves that the recovered copy has missed. */
 #define RECOVER_EPOCHS UINT64_C(1000)
 /* No epoch or incarnation jumps above this number, so all stay below 2^53, and exact in JSON. */
 #define JUMP_MAX (UINT64_C(1) << 52)
+/* An incarnation is a time in milliseconds plus a number below this one, which keeps apart two
+ * groups that are made at the same time. */
+#define INCARNATION_SPREAD 1000
+#define REMOVED_NODE_MAX 256      /* that the state remembers */
 #define EARLIER_INCARNATION_MAX 8 /* that a recovered group remembers */
 #define LEASE_MAX_MS 600000
 /* The highest time value. JSON numbers are exact up to 2^53, which as a date is the year 287396. */

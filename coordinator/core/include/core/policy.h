@@ -243,6 +243,9 @@ struct policy_input {
     struct newest_fence {
         uint64_t incarnation, epoch;
     } newest_fences[SERVICE_MAX];
+    /* Bitmasks of the services that keep the group below FEATURE_SUCCESSORS, from which on it might
+     * give them up: a target has a newer group's fence, or the fences haven't been read. */
+    uint64_t newer_fenced, unread_fenced;
     /* stray_zones[s][r] is a bitmask of the DNS zones in which records of service s wrongly point
      * to region r, instead of the active region. A zone's bit is set only if all its wrong records
      * point to r. Only zones that this leader has read since the service's last operation are
@@ -258,6 +261,10 @@ struct policy_input {
     bool states_differ;
     uint64_t difference_index, differing_node_id;
 };
+
+/* Whether the group stays below FEATURE_SUCCESSORS although every node supports that level. An
+ * upgrade must not take a service from its users. */
+bool policy_level_waits(const struct state *state, const struct policy_input *input);
 
 /* Returns the node's report, and sets *ret_late_ms to the time since it arrived. Returns NULL if
  * there is no report, or if the report is about another spec or older than REPORT_EXPIRE_MS. */

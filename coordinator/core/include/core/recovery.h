@@ -13,10 +13,7 @@ uint64_t recovery_choose_incarnation(uint64_t last, uint64_t wall_ms, uint64_t r
 
 /* Applies the entry RECOVER to the state. If the state is below feature level 4, first raises it to
  * that level with an entry FEATURE. That is safe, because the new group has no node of an older
- * version.
- *
- * Every epoch rises at least to `wall_ms`. No group uses an epoch each millisecond, so the new
- * epochs exceed those of every earlier group, even of one that the same copy has founded. */
+ * version. The new epochs come from `wall_ms` (core/epoch.h). */
 enum core_error recovery_apply(struct state *state, const struct command_recover *recover,
                                uint64_t wall_ms);
 

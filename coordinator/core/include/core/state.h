@@ -462,6 +462,9 @@ struct state {
     struct node nodes[NODE_MAX];
     uint32_t node_count;
     uint64_t nodes_index;
+    /* The IDs of the nodes that were removed from the group, the newest first. */
+    uint64_t removed_nodes[REMOVED_NODE_MAX];
+    uint32_t removed_node_count;
 
     struct spec spec;
     /* The log index of the current SPEC entry, which also serves as the spec's revision number; 0
@@ -551,6 +554,8 @@ const char *override_kind_text(enum override_kind kind);
  * takes tens of MiB of address space, most of which is never touched. */
 void state_init(struct state *state);
 
+/* Whether the node was removed from the group, at FEATURE_REMOVED_NODES or later. */
+bool state_has_removed(const struct state *state, uint64_t node_id);
 /* These three functions return an index into state->nodes or state->services, or NONE_INDEX. */
 uint32_t state_find_node(const struct state *state, uint64_t id);
 uint32_t state_find_node_name(const struct state *state, const char *name);

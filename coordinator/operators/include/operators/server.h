@@ -76,6 +76,7 @@ struct operator_calls {
      * false, without a callback, if a change is already under way. */
     bool (*change)(void *context, const char *node, bool add, operator_barrier_cb callback,
                    void *callback_context);
+    bool (*was_removed)(void *context, const char *node); /* see state_has_removed */
     /* Sends bytes to another node, whose operator_server_on_passed gets them. ERROR_UNAVAILABLE: no
      * link to it; ERROR_UNSUPPORTED: its version can't take them. */
     enum error_code (*pass)(void *context, uint64_t node_id, bool answer, const void *bytes,

@@ -5,11 +5,12 @@
 #include "main/node.h"
 
 struct recover_request {
-    const char *backup; /* the backup file for `restore`; NULL for `recover` */
-    bool shows_only;    /* --show */
-    bool only_tries;    /* --try */
-    bool is_dry;        /* --dry-run */
-    bool is_confirmed;  /* --yes */
+    const char *backup;      /* the backup file for `restore`; NULL for `recover` */
+    bool shows_only;         /* --show */
+    bool only_tries;         /* --try */
+    bool is_dry;             /* --dry-run */
+    bool is_confirmed;       /* --yes */
+    bool wants_large_epochs; /* --large-epochs */
 };
 
 /* The state from which `noctuad recover` or `noctuad restore` founds a new group. It comes from the
@@ -29,6 +30,8 @@ int node_try_backup(struct noctuad *node, const struct recover_request *request)
 
 /* Prints a summary of the state from which the new group would be made, and its age. */
 void recover_print_source(const struct noctuad *node, const struct recover_source *source);
+/* Warns if the recovery's epochs may be lower than some that writers have seen. */
+void recover_warn_of_large_epochs(const struct recover_source *source);
 /* Prints what the state to recover from may lack, what the recovery will do, and what the person
  * guarantees by confirming the recovery. */
 void recover_print_terms(const struct noctuad *node, const struct recover_source *source);

@@ -1,0 +1,93 @@
+"""A node that was removed stays out, although its certificate is still valid."""
+
+import contextlib
+import shutil
+import subprocess
+import time
+
+import noctua
+import pytest
+import released
+from conftest import running_group
+from noctua import wait_until
+from test_members import join, newcomer, rows
+
+pytestmark = pytest.mark.slow
+MEMBERS = ["n2", "n3", "n4"]
+TWO_DIALS_S = 4.5  # a node that is refused tries again within 2 s
+
+
+def replace_n1(group):
+    """Returns n1, which still runs."""
+    node = newcomer(group)
+    node.write_config()
+    join(group, node)
+    group.ctl("nodes", "replace", "n1", "n4", "--wait", "60")
+    wait_until(lambda: group.ask("nodes", nodes=MEMBERS)["quorum"]["total"] == 3, 20, "n1 is out")
+    return group.nodes.pop("n1")
+
+
+def restart_members(group):
+    """With this version, and without n1 in `peers`."""
+    for node in group.nodes.values():
+        node.terminate()
+        node.write_config(threshold=64)
+        node.program = noctua.NOCTUAD
+        wait_until(node.start().is_ready, 30, f"{node.name} is back")
+
+
+def count_welcomes(group):
+    return sum(len(node.logged(event, peer="n1")) for node in group.nodes.values()
+               for event in ("peer_learned", "peer_link_up"))
+
+
+def assert_no_command_passes(group, retired):
+    done = subprocess.run([noctua.NOCTUACTL, "--endpoints", retired.api, "--tls", group.user("alice"),
+                           "--timeout", "2s", "alarm", "test", "n2"], capture_output=True, text=True, check=False)
+    assert "n1 has no link to n2" in done.stdout, done
+
+
+def test_a_removed_node_loses_its_links_and_its_name(bare_group):
+    group = bare_group
+    group.wait_for_level()
+    retired = replace_n1(group)
+    try:
+        for node in group.nodes.values():
+            wait_until(lambda n=node: any("was removed" in line["why"] for line in n.logged("peer_refused", peer="n1")),
+                       20, f"{node.name} refuses n1")
+        assert_no_command_passes(group, retired)
+        welcomes = count_welcomes(group)
+        restart_members(group)
+
+        retired.terminate()
+        shutil.rmtree(retired.directory / "data")
+        assert retired.daemon("join").returncode == 0
+        retired.start()
+        time.sleep(TWO_DIALS_S)
+        assert count_welcomes(group) == welcomes and "n1" not in rows(group)
+        done = group.ctl("nodes", "add", "n1", check=False)
+        assert done.returncode == 3 and "n1 was removed" in done.stderr and "new name" in done.stderr, done
+    finally:
+        retired.kill()
+
+
+def test_a_node_that_a_release_has_removed_stays_out(tmp_path, world, monkeypatch):
+    """That release kept no list of removed names."""
+    with contextlib.ExitStack() as stack:
+        with monkeypatch.context() as patch:
+            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.LAST.with_name("0.6.0.5")))
+            group = stack.enter_context(running_group(tmp_path / "group", world, threshold=64))
+            group.wait_for_level(5)
+            retired = replace_n1(group)
+        stack.callback(retired.kill)
+        retired.terminate()
+        restart_members(group)
+        group.wait_for_level()
+        welcomes = count_welcomes(group)
+
+        retired.program = noctua.NOCTUAD
+        retired.start()
+        restart_members(group)
+        time.sleep(TWO_DIALS_S)
+        assert count_welcomes(group) == welcomes and "n1" not in rows(group)
+        assert_no_command_passes(group, retired)
