@@ -68,6 +68,8 @@ def on_real_servers(items):
 def of_part(items, part):
     chosen, seen = [], set()
     for item in filter(of_replica_sets, items):
+        if part is not None and item.get_closest_marker("old_release"):
+            continue
         test = (item.path, getattr(item, "originalname", item.name))
         is_left = test in seen or item.get_closest_marker("slow") is not None
         # Only tests of replica sets can run on simulated servers too. The stage `real` runs the others.
@@ -101,9 +103,14 @@ def in_user_namespace(item):
 
 def pytest_collection_modifyitems(config, items):
     """NOCTUA_TESTS: `once` runs each test that isn't slow with its first parameters, `rest` all others, `real`
-    the selection for real servers."""
+    the selection for real servers, and `releases` the tests that build older releases than the last."""
     part = os.environ.get("NOCTUA_TESTS")
-    chosen = on_real_servers(items) if part == "real" else of_part(items, part)
+    if part == "real":
+        chosen = on_real_servers(items)
+    elif part == "releases":
+        chosen = [item for item in items if item.get_closest_marker("old_release")]
+    else:
+        chosen = of_part(items, part)
     config.hook.pytest_deselected(items=[i for i in items if i not in chosen])
     if os.geteuid() != 0:
         chosen = [in_user_namespace(item) if "own_network" in item.fixturenames else item for item in chosen]

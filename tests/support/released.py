@@ -2,6 +2,7 @@
 
 import fcntl
 import hashlib
+import inspect
 import os
 import shutil
 import subprocess
@@ -16,8 +17,16 @@ ALL = sorted((d for d in (noctua.ROOT / "tests" / "released").glob("[0-9]*")
               if int(d.suffix[1:]) < noctua.FEATURE_LEVEL),
              key=lambda d: [int(n) for n in d.name.split(".")])
 FIRST, LAST = ALL[0], ALL[-1]
+# For pytest's parametrize. CI has time to build only the last release; the stage `releases` runs the other tests.
+EACH = [pytest.param(release, id=release.name, marks=[] if release == LAST else pytest.mark.old_release)
+        for release in ALL]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "noctua" / "released"
 TARGETS = {"noctuad": "coordinator/main/noctuad", "noctuactl": "client/noctuactl"}
+
+
+def named(version):
+    (release,) = (release for release in ALL if release.stem == version)
+    return release
 
 
 def commit_of(release):
@@ -50,9 +59,11 @@ def noctuactl(release=LAST):
 
 def program(release, name):
     """A release is built once, into a cache that all clones share."""
+    is_in_ci = os.environ.get("NOCTUA_TESTS") in ("once", "rest", "real")
+    assert release == LAST or not is_in_ci, f"this test builds release {release.name}: mark it `old_release`"
     commit = commit_of(release)
-    recipe = [noctua.ROOT / "deploy" / "bootstrap" / "raft", Path(__file__), Path("/etc/os-release")]
-    digest = hashlib.sha256(b"".join(path.read_bytes() for path in recipe)).hexdigest()
+    recipe = [noctua.ROOT / "deploy" / "bootstrap" / "raft", Path("/etc/os-release")]
+    digest = hashlib.sha256("".join([inspect.getsource(build), *map(Path.read_text, recipe)]).encode()).hexdigest()
     kept = {each: CACHE / f"{commit[:12]}-{digest[:12]}-{each}" for each in TARGETS}
     copy = noctua.ROOT / "build" / "released" / release.name / name
     for folder in (CACHE, copy.parent):

@@ -78,6 +78,7 @@ def test_without_a_leader_the_right_node_is_named(bare_group):
 
 
 @pytest.mark.slow
+@pytest.mark.old_release
 def test_a_node_of_the_first_release_is_told_of(tmp_path, world):
     """It passes nothing on, and takes nothing that is: whoever must be asked is named, at once right."""
     old = released.noctuad(released.FIRST)

@@ -10,7 +10,7 @@ from test_messages import notify
 
 EAST, WEST = "us-east-1", "us-west-2"
 RIGHT = noctua.ADDRESSES[WEST]
-RELEASE = released.LAST.with_name("0.4.0.3")  # the last without checksums
+RELEASE = released.named("0.4.0")  # the last without checksums
 
 pytestmark = pytest.mark.slow
 
@@ -101,6 +101,7 @@ def upgrade(node, damage=lambda node: None):
     node.start()
 
 
+@pytest.mark.old_release
 def test_a_released_snapshot_without_a_checksum_never_reaches_dns(tmp_path, world, receiver, monkeypatch):
     with contextlib.ExitStack() as stack:
         with monkeypatch.context() as patch:

@@ -250,6 +250,7 @@ def test_large_epochs_go_on_and_an_older_backup_can_join_them(tmp_path, world):
         assert began_ms < first < restore_and_adopt("large") < restore_and_adopt("small", "--large-epochs") < 2**53
 
 
+@pytest.mark.old_release
 def test_the_feature_level_waits_while_it_would_give_a_service_up(tmp_path, world, monkeypatch):
     """Under 0.5.0, somebody adopted the service from a backup, and threw that machine away."""
     def warnings():
@@ -257,7 +258,7 @@ def test_the_feature_level_waits_while_it_would_give_a_service_up(tmp_path, worl
 
     with contextlib.ExitStack() as stack:
         with monkeypatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.LAST.with_name("0.5.0.4")))
+            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.named("0.5.0")))
             patch.setattr(noctua.Group.wait_for_level, "__defaults__", (4,))
             group = stack.enter_context(started(tmp_path, world, [EAST], inspect="500ms"))
         real = group.nodes["n1"]

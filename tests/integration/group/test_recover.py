@@ -141,14 +141,13 @@ def test_the_page_leads_from_a_lone_survivor_to_automatic_failovers(bare_group, 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("version", ["this", pytest.param("released", marks=pytest.mark.skipif(
-    not SWEEP, reason="only with NOCTUA_SWEEP"))])
+@pytest.mark.parametrize("version", ["this", pytest.param("0.5.0", marks=pytest.mark.old_release)])
 def test_old_nodes_end_and_leave_the_new_group_alone(tmp_path, world, lost, version):
     """They have no snapshot, so they start without a state, and they know the new node with another disk."""
     with own_group(tmp_path, world) as group:
         first, survivor, last = by_number(group)
         for node in group.nodes.values():
-            node.program = released.noctuad() if version == "released" else noctua.NOCTUAD
+            node.program = noctua.NOCTUAD if version == "this" else released.noctuad(released.named(version))
         serve(group.start().wait_for_everybody())
         lose_all_but(group, survivor)
         survivor.kill()
@@ -259,7 +258,7 @@ def test_recover_shows_and_asks_before_it_changes_anything(node):
 
 
 @pytest.mark.sanitizers
-@pytest.mark.parametrize("release", [released.FIRST, released.LAST], ids=lambda release: release.name)
+@pytest.mark.parametrize("release", [released.FIRST, *released.ALL[-2:]], ids=lambda release: release.name)
 def test_a_survivor_of_an_earlier_release_is_recovered(own_network, release, tmp_path, world):
     """Each has an older feature level, and a long life behind it."""
     group = noctua.Group(tmp_path / "group", world, noctua.REGIONS[:1], cluster="test-group").make()

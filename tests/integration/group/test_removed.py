@@ -75,7 +75,7 @@ def test_a_node_that_a_release_has_removed_stays_out(tmp_path, world, monkeypatc
     """That release kept no list of removed names."""
     with contextlib.ExitStack() as stack:
         with monkeypatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.LAST.with_name("0.6.0.5")))
+            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.named("0.6.0")))
             group = stack.enter_context(running_group(tmp_path / "group", world, threshold=64))
             group.wait_for_level(5)
             retired = replace_n1(group)

@@ -214,7 +214,7 @@ def is_refused(group, spec, status, *words):
         assert done.returncode == status and all(w in done.stderr for w in words), done
 
 
-@pytest.fixture(params=released.ALL, ids=lambda release: release.name)
+@pytest.fixture(params=released.EACH)
 def release(request):
     return request.param
 
@@ -306,7 +306,7 @@ def test_from_a_release(release, released_group, tmp_path, world):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("release", released.ALL[1:2], ids=lambda release: release.name)
+@pytest.mark.parametrize("release", released.EACH[1:2])
 def test_an_old_spec_from_a_released_node_is_marked(released_group):
     """Of feature level 2. Only the reply's flag says that such a node answers without the leader."""
     group = released_group

@@ -7,8 +7,7 @@ import released
 from moving_set import EAST, FIVE, WEST, Writer, knows_all, region_of_primary, section, steps
 from test_upgrade import released_group, restart  # noqa: F401
 
-pytestmark = [pytest.mark.slow,
-              pytest.mark.parametrize("release", released.ALL[1:], ids=lambda directory: directory.name)]
+pytestmark = [pytest.mark.slow, pytest.mark.parametrize("release", released.EACH[1:])]
 
 
 def hold_the_promotion(replica_set, world):

@@ -216,6 +216,7 @@ def test_a_region_takes_many_services(group, world, receiver):
 
 
 @pytest.mark.slow
+@pytest.mark.old_release
 def test_an_upgrade_takes_the_old_keys_back(tmp_path, world, receiver, monkeypatch):
     def prepare(group):
         for node in group.nodes.values():

@@ -45,14 +45,17 @@ def release_commands():
 
 @pytest.mark.slow
 def test_every_integration_test_is_run():
-    """CI runs each test that needs no real mongod. Of the others, it runs those that are marked `real`."""
+    """CI or the stage `releases` runs each test that needs no real mongod. Of the others, CI runs those that are marked
+    `real`."""
     def simulated(tests):
         return functions(test for test in tests if not NO_MONGOD.search(test))
 
     everything = collect("tests/integration", NOCTUA_MONGO="all")
-    in_ci = simulated(collect("tests/integration")) | functions(collect("tests/integration", NOCTUA_TESTS="real"))
-    assert simulated(everything) - in_ci == set()
-    left = functions(everything) - in_ci
+    parts = {part: collect("tests/integration", NOCTUA_TESTS=part) for part in ("once", "rest", "releases", "real")}
+    assert all(f"NOCTUA_TESTS={part} " in RUNNER for part in parts)
+    in_stages = functions(parts.pop("real")).union(*map(simulated, parts.values()))
+    assert simulated(everything) - in_stages == set()
+    left = functions(everything) - in_stages
     patterns = re.findall(r"tests/(integration/\S+\.py)", release_commands())
     assert [test for test in left if not any(fnmatch(test, f"{pattern}::*") for pattern in patterns)] == []
 

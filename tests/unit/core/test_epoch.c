@@ -51,7 +51,8 @@ TEST(test_taking_back_outranks_the_successor_and_rivals_differ) {
     uint64_t successor = NOW_MS + 999, its_epoch = recover(7, NOW_MS, NOW_MS);
     uint64_t epoch = epoch_after_giving_up(its_epoch, successor, 123, NOW_MS);
     assert_in_range(epoch, its_epoch + RECOVER_EPOCHS, INT32_MAX);
-    assert_in_range(epoch_to_incarnation(epoch), successor + 1, NOW_MS + (123 + 3) * UINT64_C(1000));
+    assert_in_range(epoch_to_incarnation(epoch), successor + 1,
+                    NOW_MS + (123 + 3) * UINT64_C(1000));
     uint64_t rivals = epoch_after_giving_up(its_epoch, successor, 124, NOW_MS);
     assert_true(rivals > epoch && epoch_to_incarnation(rivals) > epoch_to_incarnation(epoch));
     /* No fence shows the successor's epochs, and this group's clock is far behind. */
