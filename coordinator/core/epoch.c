@@ -6,6 +6,11 @@
 #define CLOCK_START_MS UINT64_C(1577836800000) /* 2020-01-01 */
 /* No jump leads to a small epoch above this one, which leaves room for moves below 2^31. */
 #define SMALL_JUMP_MAX UINT64_C(2000000000)
+/* A successor may go on moving the service until somebody stops it. The margin leaves room for
+ * those moves, and the spread keeps apart two groups that give the service up at the same time.
+ * Together they put the epoch at most two minutes ahead of the clock. */
+#define GIVE_UP_MARGIN 60
+#define GIVE_UP_SPREAD 60
 
 bool epoch_is_large(uint64_t epoch) {
     return epoch > INT32_MAX;
@@ -23,46 +28,46 @@ static uint64_t clock_epoch(uint64_t wall_ms) {
     return seconds_between(CLOCK_START_MS, within_jump(wall_ms));
 }
 
+/* Returns an epoch above every epoch that the copy's group can have used since the copy. This also
+ * keeps two recoveries apart if the copy's epoch is ahead of the clock. */
+static uint64_t pass_missed_epochs(uint64_t epoch, uint64_t copy_ms, uint64_t wall_ms) {
+    bool clock_is_wrong = wall_ms < copy_ms;
+    return epoch + (clock_is_wrong ? RECOVER_EPOCHS : 1 + seconds_between(copy_ms, wall_ms));
+}
+
 uint64_t epoch_after_recovery(uint64_t epoch, const struct command_recover *recover,
                               uint64_t wall_ms) {
-    /* A copy's epoch may be ahead of the clock, if the copy's own group was recovered shortly
-     * before. The copy's age then keeps two recoveries from choosing the same epoch. */
     uint64_t copy_ms = larger(recover->copy_wall_ms, CLOCK_START_MS);
-    uint64_t age_s = seconds_between(copy_ms, within_jump(wall_ms));
-    uint64_t small = larger(epoch + RECOVER_EPOCHS + age_s, clock_epoch(wall_ms));
+    uint64_t small =
+        larger(pass_missed_epochs(epoch, copy_ms, within_jump(wall_ms)), clock_epoch(wall_ms));
     if (small <= SMALL_JUMP_MAX && !recover->has_large_epochs) {
         return small;
     }
     return larger(epoch + RECOVER_EPOCHS, within_jump(wall_ms));
 }
 
-/* Keeps apart two groups that give a service up at the same time. */
-static uint64_t spread_of(uint64_t group) {
-    return group % INCARNATION_SPREAD;
-}
-
 uint64_t epoch_large_after_giving_up(uint64_t seen, uint64_t successor, uint64_t group,
                                      uint64_t wall_ms) {
     uint64_t above_seen = larger(seen, successor) + RECOVER_EPOCHS;
-    return larger(above_seen, within_jump(wall_ms)) + spread_of(group);
+    return larger(above_seen, within_jump(wall_ms)) + group % INCARNATION_SPREAD;
 }
 
 uint64_t epoch_after_giving_up(uint64_t seen, uint64_t successor, uint64_t group,
                                uint64_t wall_ms) {
     /* An incarnation is a time too: that at which the successor was made, by its own clock. */
     uint64_t now = clock_epoch(larger(successor, within_jump(wall_ms))) + 1;
-    uint64_t small = larger(seen, now) + RECOVER_EPOCHS + spread_of(group);
+    uint64_t small = larger(seen, now) + GIVE_UP_MARGIN + group % GIVE_UP_SPREAD;
     if (small <= SMALL_JUMP_MAX) {
         return small;
     }
     return epoch_large_after_giving_up(seen, successor, group, wall_ms);
 }
 
-uint64_t epoch_to_incarnation(uint64_t epoch) {
+uint64_t epoch_to_incarnation(uint64_t epoch, uint64_t group) {
     if (epoch_is_large(epoch)) {
         return epoch;
     }
     /* The incarnation should be close to the clock, so that a later recovery exceeds it. */
-    uint64_t seconds = epoch > RECOVER_EPOCHS ? epoch - RECOVER_EPOCHS : 0;
-    return CLOCK_START_MS + seconds * 1000;
+    uint64_t seconds = epoch > GIVE_UP_MARGIN ? epoch - GIVE_UP_MARGIN : 0;
+    return CLOCK_START_MS + seconds * 1000 + group % INCARNATION_SPREAD;
 }

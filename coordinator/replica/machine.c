@@ -137,9 +137,7 @@ struct loaded_entry {
 static void note_command(void *context, const struct command *command) {
     const struct loaded_entry *entry = context;
     replica_note_storage(entry->replica, command);
-    if (command->kind == COMMAND_NODES) {
-        entry->replica->loaded_nodes_log_index = entry->log_index;
-    }
+    replica_note_named_nodes(entry->replica, entry->log_index, command);
 }
 
 /* A decoding error is ignored here. It is reported when the entry is applied. */

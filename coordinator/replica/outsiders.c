@@ -10,9 +10,9 @@
  *     need that member's log, or the member may need this node's vote. So a node that isn't up to
  *     date accepts Raft's messages from outsiders.
  *
- * The state lists the removed nodes only from FEATURE_REMOVED_NODES on, and a node that has just
- * started may not have applied that list. The outsider's log then tells the last two apart: a new
- * member's log contains the entry that added it, which this node lacks. */
+ * The state lists the removed nodes only from FEATURE_REMOVED_NODES on, and an earlier removal soon
+ * leaves the log. The outsider's own log then tells the last two apart: a new member's log contains
+ * the entry that added it, which this node lacks. */
 #include "base/number.h"
 #include "replica_private.h"
 
@@ -50,6 +50,38 @@ static uint64_t settled_log_index(const struct replica *replica) {
     return larger(configuration, replica->raft.commit_index);
 }
 
+static bool is_named_in_loaded_log(const struct replica *replica, uint64_t id) {
+    for (uint32_t i = 0; i < replica->loaded_node_count; i++) {
+        if (replica->loaded_node_ids[i] == id) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void replica_note_named_nodes(struct replica *replica, uint64_t log_index,
+                              const struct command *command) {
+    if (command->kind != COMMAND_NODES) {
+        return;
+    }
+    replica->loaded_nodes_log_index = log_index;
+    for (uint32_t i = 0; i < command->nodes.count; i++) {
+        uint64_t id = command->nodes.nodes[i].id;
+        if (!is_named_in_loaded_log(replica, id) && replica->loaded_node_count < LOADED_NODE_MAX) {
+            replica->loaded_node_ids[replica->loaded_node_count++] = id;
+        }
+    }
+}
+
+/* A node that has just started has applied only its snapshot, whose list may lack the removal. */
+bool replica_has_removed(const struct replica *replica, uint64_t id) {
+    bool was_member =
+        state_find_node(replica->state, id) != NONE_INDEX || is_named_in_loaded_log(replica, id);
+    bool is_settled = settled_log_index(replica) >= replica->raft.configuration_uncommitted_index;
+    return is_listed_as_removed(replica, id) ||
+           (is_outsider(replica, id) && was_member && is_settled);
+}
+
 static bool is_own_group(const struct replica *replica, uint64_t group) {
     return group != 0 && group == replica_own_group(replica);
 }
@@ -57,7 +89,10 @@ static bool is_own_group(const struct replica *replica, uint64_t group) {
 /* `last_log_index` is 0 unless the node has a log of this group. A new member that is still copying
  * the log may count as removed, but only until its log has passed this node's. */
 static bool was_removed(const struct replica *replica, uint64_t id, uint64_t last_log_index) {
-    bool has_old_log = last_log_index != 0 && last_log_index <= settled_log_index(replica);
+    if (last_log_index == 0) {
+        return replica_has_removed(replica, id);
+    }
+    bool has_old_log = last_log_index <= settled_log_index(replica);
     return is_listed_as_removed(replica, id) || (is_outsider(replica, id) && has_old_log);
 }
 
@@ -73,8 +108,13 @@ bool replica_hello_is_of_removed(const struct replica *replica, const struct pee
  * only a HELLO can tell, so the address is accepted once this node needs help to find a leader. */
 bool replica_claim_may_be_of_removed(struct replica *replica, uint64_t id,
                                      const struct claim *claim) {
-    bool was_member = claim->has_log && is_own_group(replica, claim->group);
-    if (!is_outsider(replica, id) || !was_member || claim->has_quorum) {
+    if (!is_outsider(replica, id) || claim->has_quorum) {
+        return false;
+    }
+    if (replica_has_removed(replica, id)) {
+        return true;
+    }
+    if (!claim->has_log || !is_own_group(replica, claim->group)) {
         return false;
     }
     struct replica_status status;

@@ -40,6 +40,7 @@
 #include "wire.h"
 
 #define WATCH_INTERVAL_MS 100
+#define LOADED_NODE_MAX 64
 #define SEGMENT_KIB (8 * 1024) /* raft_uv's size of a segment; io.capacity counts KiB */
 #define CONTAINER_OF(pointer, type, member)                                                        \
     ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
@@ -311,13 +312,17 @@ struct replica {
     uint64_t outgoing_count;
 
     /* loaded.c */
-    struct buffer loaded;      /* the entries behind the snapshot, as they were at the start */
-    uint64_t loaded_log_index; /* where the log ended then */
-    uint64_t loaded_nodes_log_index; /* of the last NODES in that log, or 0 */
-    uint64_t loaded_incarnation;     /* as that log proves it, or 0 (hello.c) */
-    struct claim loaded_claim;       /* of the state after that log, once it was needed */
-    uint64_t told_incarnation;       /* storage_read_successor */
-    uint64_t saved_members_index;    /* the log index of the members in the file `peers`, or 0 */
+    struct buffer loaded;         /* the entries behind the snapshot, as they were at the start */
+    uint64_t loaded_log_index;    /* where the log ended then */
+    uint64_t loaded_incarnation;  /* as that log proves it, or 0 (hello.c) */
+    struct claim loaded_claim;    /* of the state after that log, once it was needed */
+    uint64_t told_incarnation;    /* storage_read_successor */
+    uint64_t saved_members_index; /* the log index of the members in the file `peers`, or 0 */
+
+    /* The commands NODES in the log that was loaded at the start (outsiders.c). */
+    uint64_t loaded_nodes_log_index;           /* of the last one, or 0 */
+    uint64_t loaded_node_ids[LOADED_NODE_MAX]; /* of every node that one of them names */
+    uint32_t loaded_node_count;
 
     /* the snapshot that must wait (guards.c) */
     bool has_held;
@@ -607,6 +612,11 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
 void replica_on_refused(uint64_t id, enum peers_refusal refusal, const char *reason, void *context);
 
 /* outsiders.c */
+/* Call this for each command of the log that is loaded at the start. */
+void replica_note_named_nodes(struct replica *replica, uint64_t log_index,
+                              const struct command *command);
+/* Returns whether the state or the log names node `id` as a former member. */
+bool replica_has_removed(const struct replica *replica, uint64_t id);
 /* Returns where the node's log ends, or 0 if the HELLO shows no log of this group. */
 uint64_t replica_shown_log_index(const struct replica *replica, const struct peer_hello *hello);
 bool replica_hello_is_of_removed(const struct replica *replica, const struct peer_hello *hello);

@@ -126,8 +126,8 @@ void recover_warn_of_large_epochs(const struct recover_source *source) {
     }
     if (has_small_epoch && !state_has(state, FEATURE_SMALL_EPOCHS)) {
         (void)printf(
-            "If Noctua 0.6.0 has recovered this group since, your writers have seen epochs\n"
-            "of 13 digits. Then add --large-epochs, so that the new epochs are higher.\n");
+            "If Noctua 0.6.0 has recovered this group or taken a service back since then,\n"
+            "your writers have seen epochs of 13 digits. Add --large-epochs to exceed them.\n");
     }
 }
 

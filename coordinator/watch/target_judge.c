@@ -39,7 +39,8 @@ static bool judge_fence(const struct state *state, const struct service *service
                        fence.epoch, service->epoch);
         return false;
     }
-    if (ours && fence.incarnation > incarnation) {
+    bool is_of_newer_group = ours && fence.incarnation > incarnation;
+    if (is_of_newer_group && !state_has(state, FEATURE_SUCCESSORS)) {
         (void)snprintf(finding->words, sizeof finding->words,
                        "the fence is %.150s, not this service's but a newer group's. If that group "
                        "is gone, delete the fence first",
@@ -47,7 +48,7 @@ static bool judge_fence(const struct state *state, const struct service *service
         finding->facts.remedy = TARGET_REMEDY_ADOPT;
         return false;
     }
-    if (!ours) {
+    if (!ours || is_of_newer_group) {
         (void)snprintf(finding->words, sizeof finding->words,
                        "the fence is %.150s, not this service's",
                        reading->fence_present ? reading->fence : "gone");

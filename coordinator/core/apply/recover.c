@@ -150,7 +150,8 @@ void service_take_back(struct state *state, uint32_t service) {
     if (state_has(state, FEATURE_SMALL_EPOCHS)) {
         /* The adoption may have taken a large epoch from a fence that is older than the successor.
          */
-        s->incarnation = larger(epoch_to_incarnation(s->epoch), s->successor + 1);
+        s->incarnation =
+            larger(epoch_to_incarnation(s->epoch, state->incarnation), s->successor + 1);
     } else {
         s->incarnation = s->epoch;
     }

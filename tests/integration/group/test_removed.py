@@ -27,11 +27,11 @@ def replace_n1(group):
     return group.nodes.pop("n1")
 
 
-def restart_members(group):
+def restart_members(group, **settings):
     """With this version, and without n1 in `peers`."""
     for node in group.nodes.values():
         node.terminate()
-        node.write_config(threshold=64)
+        node.write_config(**settings)
         node.program = noctua.NOCTUAD
         wait_until(node.start().is_ready, 30, f"{node.name} is back")
 
@@ -65,6 +65,15 @@ def test_a_removed_node_loses_its_links_and_its_name(bare_group):
         retired.start()
         time.sleep(TWO_DIALS_S)
         assert count_welcomes(group) == welcomes and "n1" not in rows(group)
+
+        # Without a quorum, a node that has started knows of the removal only from its log.
+        for node in group.nodes.values():
+            node.kill()
+        group.nodes["n2"].start()
+        time.sleep(TWO_DIALS_S)
+        assert count_welcomes(group) == welcomes
+        group.nodes["n3"].start(), group.nodes["n4"].start()
+        group.wait_for_everybody()
         done = group.ctl("nodes", "add", "n1", check=False)
         assert done.returncode == 3 and "n1 was removed" in done.stderr and "new name" in done.stderr, done
     finally:
@@ -81,13 +90,13 @@ def test_a_node_that_a_release_has_removed_stays_out(tmp_path, world, monkeypatc
             retired = replace_n1(group)
         stack.callback(retired.kill)
         retired.terminate()
-        restart_members(group)
+        restart_members(group, threshold=64)
         group.wait_for_level()
         welcomes = count_welcomes(group)
 
         retired.program = noctua.NOCTUAD
         retired.start()
-        restart_members(group)
+        restart_members(group, threshold=64)
         time.sleep(TWO_DIALS_S)
         assert count_welcomes(group) == welcomes and "n1" not in rows(group)
         assert_no_command_passes(group, retired)

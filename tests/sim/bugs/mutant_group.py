@@ -190,8 +190,7 @@ GROUP_MUTANTS = {
     "empty-disk": Mutant(
         "an empty disk under an old name is let in by those who have just started, and stays",
         ["lost storage is refused"],
-        [("coordinator/replica/machine.c", "    replica_note_storage(context, command);\n",
-          "    (void)context, (void)command;\n"),
+        [("coordinator/replica/machine.c", "    replica_note_storage(entry->replica, command);\n", ""),
          ("coordinator/replica/machine.c", "    if (command->kind == COMMAND_NODES) {\n", "    if (false) {\n"),
          ("coordinator/replica/machine.c", "size_bytes));\n        replica_check_own_storage(replica);\n",
           "size_bytes));\n")],

@@ -21,7 +21,7 @@ TEST(test_each_restore_of_one_backup_gives_a_higher_epoch) {
     uint64_t once = recover(7, NOW_MS, NOW_MS);
     const uint64_t epochs[] = {7, LARGE, once, recover(once, NOW_MS, NOW_MS)};
     for (size_t i = 0; i < ARRAY_LENGTH(epochs); i++) {
-        uint64_t last = epochs[i] + RECOVER_EPOCHS - 1;
+        uint64_t last = epochs[i];
         for (uint64_t age_ms = 0; age_ms < 3600000; age_ms += 1000) {
             uint64_t epoch = recover(epochs[i], NOW_MS, NOW_MS + age_ms);
             assert_true(epoch > last);
@@ -34,6 +34,21 @@ TEST(test_each_restore_of_one_backup_gives_a_higher_epoch) {
 TEST(test_an_older_backup_overtakes_a_later_recovery) {
     uint64_t first = recover(7, NOW_MS - YEAR_MS, NOW_MS);
     assert_true(recover(3, NOW_MS - 2 * YEAR_MS, NOW_MS + 5000) >= first + 5);
+}
+
+TEST(test_a_backup_from_just_after_a_recovery_stays_close_to_the_clock) {
+    uint64_t epoch = recover(7, NOW_MS, NOW_MS) + 2, later_ms = NOW_MS + YEAR_MS;
+    uint64_t wrong_backup = recover(epoch, NOW_MS + 60000, later_ms);
+    assert_true(recover(epoch, NOW_MS + YEAR_MS / 2, later_ms + 5000) > wrong_backup + 1);
+}
+
+TEST(test_a_recovery_outranks_a_group_that_gave_up_two_minutes_earlier) {
+    uint64_t later_ms = NOW_MS + 123000;
+    for (uint64_t group = 0; group < INCARNATION_SPREAD; group++) {
+        uint64_t epoch = epoch_after_giving_up(recover(7, NOW_MS, NOW_MS), NOW_MS, group, NOW_MS);
+        assert_true(recover(7, NOW_MS - YEAR_MS, later_ms) > epoch + 1);
+        assert_true(later_ms > epoch_to_incarnation(epoch + 1, group));
+    }
 }
 
 TEST(test_a_person_can_ask_for_large_epochs) {
@@ -50,11 +65,12 @@ TEST(test_epochs_rise_with_a_wrong_clock) {
 TEST(test_taking_back_outranks_the_successor_and_rivals_differ) {
     uint64_t successor = NOW_MS + 999, its_epoch = recover(7, NOW_MS, NOW_MS);
     uint64_t epoch = epoch_after_giving_up(its_epoch, successor, 123, NOW_MS);
-    assert_in_range(epoch, its_epoch + RECOVER_EPOCHS, INT32_MAX);
-    assert_in_range(epoch_to_incarnation(epoch), successor + 1,
-                    NOW_MS + (123 + 3) * UINT64_C(1000));
+    assert_in_range(epoch, its_epoch + 60, INT32_MAX);
+    assert_true(epoch_to_incarnation(epoch, 123) > successor);
     uint64_t rivals = epoch_after_giving_up(its_epoch, successor, 124, NOW_MS);
-    assert_true(rivals > epoch && epoch_to_incarnation(rivals) > epoch_to_incarnation(epoch));
+    assert_true(rivals > epoch);
+    assert_true(epoch_to_incarnation(rivals, 0) > epoch_to_incarnation(epoch, 999));
+    assert_true(epoch_to_incarnation(epoch, 123) != epoch_to_incarnation(epoch, 183));
     /* No fence shows the successor's epochs, and this group's clock is far behind. */
     assert_true(epoch_after_giving_up(7, successor, 123, 0) > its_epoch);
 }
@@ -62,5 +78,5 @@ TEST(test_taking_back_outranks_the_successor_and_rivals_differ) {
 TEST(test_a_successor_with_large_epochs_is_outranked) {
     uint64_t epoch = epoch_after_giving_up(LARGE, LARGE + 500, 123, NOW_MS);
     assert_int_equal(epoch, NOW_MS + 123);
-    assert_int_equal(epoch_to_incarnation(epoch), epoch);
+    assert_int_equal(epoch_to_incarnation(epoch, 123), epoch);
 }

@@ -86,7 +86,7 @@ TEST(test_the_level_waits_for_fences_only_where_it_would_give_a_service_up, PLAY
 TEST(test_a_recovery_outranks_what_was_taken_back, PLAY) {
     struct group *group = play_open(0);
     take_back(group);
-    uint64_t highest = service_incarnation(group->state, 0);
+    uint64_t highest = service_incarnation(group->state, 0), epoch = group_service(group)->epoch;
     struct command_recover command = {.incarnation = highest, .node = {.id = 2, .name = "n2"}};
     assert_int_equal(recovery_apply(group->state, &command, 0), CORE_MALFORMED);
     command.incarnation++;
@@ -94,7 +94,7 @@ TEST(test_a_recovery_outranks_what_was_taken_back, PLAY) {
     assert_int_equal(service_incarnation(group->state, 0), highest + 1);
     assert_int_equal(group->state->recovery.earlier[0], highest);
     /* Epochs rise even if the clock is wrong. */
-    assert_true(group_service(group)->epoch > ITS_EPOCH + 2 * RECOVER_EPOCHS);
+    assert_int_equal(group_service(group)->epoch, epoch + RECOVER_EPOCHS);
 }
 
 TEST(test_a_released_service_is_given_up_too, PLAY) {

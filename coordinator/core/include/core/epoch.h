@@ -3,7 +3,10 @@
  * the clock.
  *
  * Writers may keep an epoch in 31 bits, so the clock counts seconds since 2020, which lasts until
- * 2083. No group uses an epoch every second. Release 0.6.0 counted milliseconds since 1970 instead.
+ * 2083. No group uses an epoch every second. An epoch must also stay close to the clock, or a later
+ * recovery from another copy would not exceed it.
+ *
+ * Release 0.6.0 counted milliseconds since 1970 instead.
  * An epoch of that size is *large*, and goes on by that clock, because epochs must never fall. */
 #ifndef CORE_EPOCH_H
 #define CORE_EPOCH_H
@@ -25,8 +28,8 @@ uint64_t epoch_after_giving_up(uint64_t seen, uint64_t successor, uint64_t group
 uint64_t epoch_large_after_giving_up(uint64_t seen, uint64_t successor, uint64_t group,
                                      uint64_t wall_ms);
 
-/* Returns the incarnation with which a group takes a service back in this epoch. If two groups take
+/* Returns the incarnation with which `group` takes a service back in this epoch. If two groups take
  * one service back, the group with the higher epoch gets the higher incarnation, and so goes on. */
-uint64_t epoch_to_incarnation(uint64_t epoch);
+uint64_t epoch_to_incarnation(uint64_t epoch, uint64_t group);
 
 #endif

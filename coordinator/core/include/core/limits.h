@@ -122,8 +122,9 @@
 /* An adoption chooses an epoch that is higher than the epoch of every fence that it finds at the
  * targets. This is the most by which one adoption may raise the service's epoch. */
 #define ADOPT_EPOCHS_MAX UINT64_C(1000000)
-/* RECOVER raises every epoch by at least this much. A lease shows its epoch without the
- * incarnation, so the new epochs must exceed those of moves that the recovered copy has missed. */
+/* Where the clock can't tell, RECOVER raises an epoch by this much. A lease shows its epoch without
+ * the incarnation, so the new epochs must exceed those of moves that the recovered copy has missed.
+ */
 #define RECOVER_EPOCHS UINT64_C(1000)
 /* No epoch or incarnation jumps above this number, so all stay below 2^53, and exact in JSON. */
 #define JUMP_MAX (UINT64_C(1) << 52)
