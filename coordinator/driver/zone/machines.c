@@ -1,6 +1,7 @@
 /* Searches for a zone's machines (machines.h), with one query at a time: the resolver names the
  * parent's servers, one of those gives its referral, and the resolver gives each server's
- * addresses. If a query gets no answer, the machines of the last search are kept. */
+ * addresses. If a query gets no answer, the last search stands in for that answer alone. Many
+ * firewalls never let a node reach the parent's servers, and a replaced address must still go. */
 #include "machines.h"
 
 #include <stdio.h>
@@ -26,7 +27,7 @@ struct machine_search {
      * whose name is being looked up. */
     uint32_t name_count, next;
     bool with_ipv6, asks_ipv6;
-    bool has_gap; /* a query has got no answer */
+    bool is_parent_silent; /* no server of the parent has answered */
 };
 
 void server_list_add(struct server_list *list, const char *name, const char *address) {
@@ -79,12 +80,31 @@ static void resolve(struct machine_search *search, const char *name, const char 
 
 static void ask_addresses(struct machine_search *search);
 
+/* Keeps the addresses that the last search had for the name and family that are being looked up. */
+static void keep_old_addresses(struct machine_search *search) {
+    const struct server_list *last = &search->zone->machines;
+    for (uint32_t i = 0; i < last->count; i++) {
+        const struct zone_server *old = &last->items[i];
+        bool is_ipv6 = strchr(old->address, ':') != NULL;
+        if (text_equal(old->name, search->found.items[search->next].name) &&
+            is_ipv6 == search->asks_ipv6) {
+            server_list_add(&search->found, old->name, old->address);
+        }
+    }
+}
+
 static void on_addresses(void *context, const struct error *error,
                          const struct name_values *values) {
     struct machine_search *search = context;
-    search->has_gap |= error != NULL && error->code != ERROR_NOT_FOUND;
+    const struct zone_server *server = &search->found.items[search->next];
     for (uint32_t i = 0; error == NULL && i < values->count; i++) {
-        server_list_add(&search->found, search->found.items[search->next].name, values->items[i]);
+        server_list_add(&search->found, server->name, values->items[i]);
+    }
+    bool is_unanswered = error != NULL && error->code != ERROR_NOT_FOUND;
+    /* A name without an address of its own may still have one in the parent's referral. */
+    bool may_have_glue = search->is_parent_silent && server->address[0] == '\0';
+    if (is_unanswered || may_have_glue) {
+        keep_old_addresses(search);
     }
     search->asks_ipv6 = search->with_ipv6 && !search->asks_ipv6;
     search->next += !search->asks_ipv6;
@@ -97,10 +117,6 @@ static void ask_addresses(struct machine_search *search) {
         resolve(search, search->found.items[search->next].name, search->asks_ipv6 ? "AAAA" : "A",
                 on_addresses);
         return;
-    }
-    for (uint32_t i = 0; search->has_gap && i < zone->machines.count; i++) {
-        server_list_add(&search->found, zone->machines.items[i].name,
-                        zone->machines.items[i].address);
     }
     zone->machines = search->found;
     zone->search = NULL;
@@ -154,10 +170,16 @@ static void on_parent_address(void *context, const struct error *error,
 static void ask_next_parent(struct machine_search *search) {
     if (search->parent_tries < search->parents.count && search->parent_tries < PARENT_TRY_MAX) {
         resolve(search, search->parents.items[search->parent_tries++], "A", on_parent_address);
-    } else {
-        search->has_gap = true;
-        begin_addresses(search);
+        return;
     }
+    /* The parent may still name the servers that it named last time. Their addresses are looked up
+     * again. */
+    const struct server_list *last = &search->zone->machines;
+    for (uint32_t i = 0; i < last->count; i++) {
+        server_list_add(&search->found, last->items[i].name, "");
+    }
+    search->is_parent_silent = true;
+    begin_addresses(search);
 }
 
 static void ask_for_parents(struct machine_search *search);

@@ -30,6 +30,7 @@ foreach name : [
   'kubernetes_quota',
   'kubernetes_want',
   'latch',
+  'machines',
   'mongo_config',
   'mongo_elect',
   'mongo_refusal',
