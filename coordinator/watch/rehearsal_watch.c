@@ -1,6 +1,11 @@
 /* Decides when a zone is rehearsed, and reads, changes and deletes the rehearsal's TXT record (see
  * watch/rehearsal_watch.h). Drivers create and delete only fences, so the record is presented to
- * them as a fence. arrival.c times each change. */
+ * them as a fence. arrival.c times each change.
+ *
+ * One unsigned change makes validating resolvers reject answers of a signed zone. So such a zone is
+ * rehearsed only with evidence that its primary signs changes. A valid signature alone is none,
+ * because a periodic job may have made it. The evidence is a valid signature on something that
+ * Noctua has only just written: a new fence, or the previous leader's last rehearsal. */
 #include "watch/rehearsal_watch.h"
 
 #include <assert.h>
@@ -10,8 +15,10 @@
 #include <string.h>
 
 #include "arrival.h"
+#include "base/advice.h"
 #include "base/allocate.h"
 #include "base/text.h"
+#include "core/pending.h"
 
 #define RECORD_PREFIX "rehearsal." /* before the fence's name */
 #define MARK "noctua-rehearsal/"   /* every value begins with it */
@@ -27,6 +34,23 @@
 #define REQUESTS_MAX 4 /* at once; an own zone's driver has eight connections for each server */
 #define DELETION_TRY_MAX 10
 #define NAME_LENGTH_MAX 253 /* RFC 1035 */
+
+/* A new fence is read at once and once more, because a server may sign a moment after a change. A
+ * signature that comes later may be the work of a person or job that signs after each move. */
+#define NEW_FENCE_READ_MAX 2
+#define NEW_FENCE_AGE_MAX_MS 10000
+/* Two rehearsals at the default `inspect.every`. An older record shows that rehearsals had stopped,
+ * perhaps because the record was unsigned until a job ran. */
+#define RECENT_RECORD_AGE_MAX_MS 600000
+
+/* Whether an own zone's primary signs changes. */
+enum signing {
+    SIGNING_UNKNOWN,
+    SIGNING_SEEN,
+    /* This leader has seen the zone or a change unsigned, or the primary was replaced. An earlier
+     * rehearsal proves nothing any more, so only a new fence can be evidence. */
+    SIGNING_DOUBTED,
+};
 
 /* One zone of one service. It outlives changes of the spec that leave the zone as it is. */
 struct rehearsed {
@@ -44,6 +68,10 @@ struct rehearsed {
     /* Whether the last check of a signature allows a change, and whether it is the rehearsal's
      * record that is checked, because it is newer than the fence. */
     bool may_change, checks_record;
+    enum signing signing;
+    char new_fence[FENCE_SIZE]; /* the fence that this leader has just written, or "" */
+    uint32_t new_fence_reads;
+    uint64_t new_fence_due_ms;
     bool is_patient; /* a signature was checked, or an operation was open, in this term */
     bool is_busy, is_deleting, is_in_spec;
     bool is_leaving, has_left; /* the record is to be deleted; that is over */
@@ -114,6 +142,89 @@ static void note_failure(struct rehearsed *it, const char *why) {
     }
 }
 
+/* --- evidence that the primary signs changes --- */
+
+/* What one service has learnt about a zone's primary holds for all services in that zone. */
+static void set_signing(const struct rehearsed *it, enum signing signing) {
+    for (struct rehearsed *other = it->watch->first; other != NULL; other = other->next) {
+        bool has_same_primary = text_equal(other->zone.id, it->zone.id) &&
+                                text_equal(other->zone.server, it->zone.server);
+        if (!has_same_primary || other->signing == signing) {
+            continue;
+        }
+        other->signing = signing;
+        if (signing == SIGNING_SEEN) {
+            other->due_ms = 0;
+        }
+    }
+}
+
+static bool is_recent(const struct rehearsed *it, uint64_t wall_ms, uint64_t age_max_ms) {
+    uint64_t now_wall_ms = clock_wall_ms(it->watch->poller.options.clock);
+    return wall_ms <= now_wall_ms && now_wall_ms - wall_ms <= age_max_ms;
+}
+
+/* Whether the rehearsal's record was written a short time ago, and already has a valid signature.
+ * This carries the evidence from one leader to the next. */
+static bool is_recent_and_signed(const struct rehearsed *it, const struct driver_reading *reading) {
+    if (reading->zone.signature != SIGNATURE_VALID || !text_starts_with(reading->fence, MARK)) {
+        return false;
+    }
+    uint64_t written_wall_ms = strtoull(reading->fence + strlen(MARK), NULL, 10);
+    return is_recent(it, written_wall_ms, RECENT_RECORD_AGE_MAX_MS);
+}
+
+/* Returns the step with which this leader has just written the fence of the service's zone with the
+ * index `zone`, or NONE_INDEX. */
+static uint32_t find_new_fence_step(const struct rehearsed *it, const struct execution *execution,
+                                    uint32_t zone) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        const struct step *step = &execution->steps[i];
+        bool writes_fence =
+            (step->kind == STEP_ADOPT || step->kind == STEP_DNS) && step->zone == zone;
+        bool has_written = step->phase == STEP_DONE && step->attempt_term == it->watch->poller.term;
+        if (writes_fence && has_written &&
+            is_recent(it, step->started_wall_ms, NEW_FENCE_AGE_MAX_MS)) {
+            return i;
+        }
+    }
+    return NONE_INDEX;
+}
+
+static void follow_new_fence(struct rehearsed *it, uint32_t service, uint32_t zone) {
+    const struct state *state = poller_state(&it->watch->poller);
+    uint32_t step = find_new_fence_step(it, &state->services[service].execution, zone);
+    if (step == NONE_INDEX) {
+        it->new_fence[0] = '\0';
+        return;
+    }
+    const struct step_fences fences = step_fences_of(state, service, step);
+    if (!text_equal(it->new_fence, fences.own)) {
+        (void)TEXT_COPY(it->new_fence, fences.own);
+        it->new_fence_reads = 0;
+        it->new_fence_due_ms = 0;
+    }
+}
+
+static bool is_new_fence_due(const struct rehearsed *it) {
+    bool wants_evidence = it->watch->may_write && is_own(it) && it->signing != SIGNING_SEEN;
+    return wants_evidence && it->new_fence[0] != '\0' && it->new_fence_reads < NEW_FENCE_READ_MAX &&
+           now_ms(it) >= it->new_fence_due_ms;
+}
+
+static bool lacks_evidence(const struct rehearsed *it, const struct driver_reading *reading) {
+    return reading->zone.signature != SIGNATURE_UNNEEDED && it->signing != SIGNING_SEEN;
+}
+
+static void skip_without_evidence(struct rehearsed *it) {
+    char advice[REASON_SIZE] = "";
+    (void)TEXT_APPEND(advice, ". If it signs changes: %s", ADVICE(adopt, it->service));
+    give_up(
+        it, false,
+        "not rehearsed, because the zone is signed, and its primary wasn't seen to sign a change",
+        advice);
+}
+
 /* --- requests --- */
 
 static void begin_request(struct rehearsed *it) {
@@ -140,6 +251,24 @@ static void read_record(struct rehearsed *it, const struct spec_zone *zone,
     driver_read(driver_of(it), &target, "", on_read, it);
 }
 
+static void on_new_fence_read(void *context, const struct error *error,
+                              const struct driver_reading *reading) {
+    struct rehearsed *it = context;
+    if (!end_request(it)) {
+        return;
+    }
+    it->new_fence_reads++;
+    it->new_fence_due_ms = now_ms(it) + SOON_MS;
+    if (error != NULL || !reading->fence_present || !text_equal(reading->fence, it->new_fence)) {
+        return;
+    }
+    if (reading->zone.signature == SIGNATURE_VALID) {
+        set_signing(it, SIGNING_SEEN);
+    } else if (reading->zone.signature == SIGNATURE_UNNEEDED) {
+        it->new_fence_reads = NEW_FENCE_READ_MAX;
+    }
+}
+
 static void on_signature_read(void *context, const struct error *error,
                               const struct driver_reading *reading) {
     struct rehearsed *it = context;
@@ -157,6 +286,9 @@ static void on_signature_read(void *context, const struct error *error,
      * first check isn't, because a move could begin before its second. */
     it->finding.cannot_sign = it->bad_signatures > (it->is_patient ? 1 : 0);
     it->is_patient = true;
+    if (signature == SIGNATURE_UNNEEDED || it->finding.cannot_sign) {
+        set_signing(it, SIGNING_DOUBTED);
+    }
     it->checks_record = it->checks_record && signature != SIGNATURE_UNKNOWN; /* it may be gone */
     if (it->bad_signatures == 1) {
         it->check_due_ms = now_ms(it) + SOON_MS;
@@ -233,6 +365,9 @@ static void on_record_read(void *context, const struct error *error,
     const struct rehearsed *other = error == NULL && reading->fence_present && !it->is_leaving
                                         ? find_other_writer(it, reading->fence)
                                         : NULL;
+    if (error == NULL && it->signing == SIGNING_UNKNOWN && is_recent_and_signed(it, reading)) {
+        set_signing(it, SIGNING_SEEN);
+    }
     if (error != NULL) {
         note_failure(it, error->message);
     } else if (other != NULL) {
@@ -247,6 +382,8 @@ static void on_record_read(void *context, const struct error *error,
         it->may_change = false;
         it->checks_record = true;
         it->check_due_ms = 0;
+    } else if (!it->is_leaving && lacks_evidence(it, reading)) {
+        skip_without_evidence(it);
     } else if (is_calm(it)) {
         send_change(it, reading);
     }
@@ -284,6 +421,10 @@ static bool take_turn(struct rehearsed *it, bool may_use_hosted) {
     if (it->is_busy || it->has_left || watch->request_count == REQUESTS_MAX) {
         return false;
     }
+    if (is_new_fence_due(it)) {
+        read_record(it, &it->zone, on_new_fence_read);
+        return false;
+    }
     bool is_due = watch->may_write && it->record.fence_name[0] != '\0' && !it->arrival.is_open &&
                   now_ms(it) >= it->due_ms && zone_queries_name_servers(driver_of(it)) &&
                   (it->is_leaving || knows_servers(it)) && is_calm(it);
@@ -318,8 +459,10 @@ static void set_leaving(struct rehearsed *it, bool is_leaving) {
     }
 }
 
-static void follow_zone(struct rehearsal_watch *watch, const struct service *service,
-                        const struct spec_zone *zone) {
+static void follow_zone(struct rehearsal_watch *watch, uint32_t s, uint32_t z) {
+    const struct state *state = poller_state(&watch->poller);
+    const struct service *service = &state->services[s];
+    const struct spec_zone *zone = &state->spec.services[s].zones[z];
     struct rehearsed *it = find_zone(watch, service->name, zone);
     if (it == NULL) {
         it = allocate_zeroed(sizeof *it);
@@ -331,6 +474,12 @@ static void follow_zone(struct rehearsal_watch *watch, const struct service *ser
     if (!text_equal(it->zone.server, zone->server) || !text_equal(it->zone.key, zone->key) ||
         !text_equal(it->zone.role, zone->role)) {
         it->due_ms = it->check_due_ms = 0;
+    }
+    follow_new_fence(it, s, z);
+    if (is_own(it) && !text_equal(it->zone.server, zone->server)) {
+        /* The new primary may have a signed copy of the zone, with its fence, but not the keys. */
+        it->signing = SIGNING_DOUBTED;
+        it->new_fence_reads = NEW_FENCE_READ_MAX;
     }
     if (it->epoch != service->epoch && !execution_is_moving(&service->execution)) {
         it->epoch = service->epoch; /* the fence is new */
@@ -367,7 +516,7 @@ static void rehearse_due_zones(struct poller *poller) {
         for (uint32_t z = 0; z < state->spec.services[s].zone_count &&
                              (service_is_managed(service) || service->released);
              z++) {
-            follow_zone(watch, service, &state->spec.services[s].zones[z]);
+            follow_zone(watch, s, z);
         }
     }
     bool may_use_hosted = true; /* one rehearsal a second leaves Route 53's rate limit to moves */

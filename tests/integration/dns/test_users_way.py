@@ -6,6 +6,7 @@ import http.server
 import json
 import re
 import subprocess
+import tempfile
 import threading
 import time
 
@@ -204,21 +205,91 @@ def test_a_policy_may_forbid_the_rehearsal(scene):
     assert "done" in switch_over(group, WEST)
 
 
-def signed_beforehand(scene):
-    """A primary that serves a signed zone without having its keys."""
-    signer = scene.primary(signed=True)
-    signed = signer.run("kdig", f"@{PRIMARY}", ZONE, "AXFR").stdout
-    signer.kill()
-    primary = Knot(scene.folder / "keyless", ZONE, address=PRIMARY, port=53, key=KEY, notify=[(SECONDARY, 53)])
-    primary.zone_file.write_text("\n".join(dict.fromkeys(re.findall(r"(?m)^[^;\n].*", signed))) + "\n")
+def transfer(server):
+    """The lines of the server's zone."""
+    text = server.run("kdig", f"@{server.address}", ZONE, "AXFR").stdout
+    return list(dict.fromkeys(re.findall(r"(?m)^[^;\n].*", text)))
+
+
+def primary_of(scene, lines, address=PRIMARY, **options):
+    primary = Knot(tempfile.mkdtemp(dir=scene.folder), ZONE, address=address, port=53, key=KEY, **options)
+    primary.zone_file.write_text("\n".join(lines) + "\n")
     return scene.enter_context(primary)
 
 
-def test_a_primary_that_signs_is_rehearsed(scene):
-    scene.primary(signed=True), scene.secondary()
+def signed_beforehand(scene):
+    """A primary that serves a signed zone without having its keys."""
+    signer = scene.primary(signed=True)
+    signed = transfer(signer)
+    signer.kill()
+    return primary_of(scene, signed, notify=[(SECONDARY, 53)])
+
+
+def without_signatures(lines):
+    return [line for line in lines if line.split()[3] not in ("RRSIG", "NSEC", "DNSKEY", "CDS", "CDNSKEY")]
+
+
+def sign_by_job(scene, primary, lines):
+    """Replaces the primary with one that has no keys, and serves these records with a job's signatures."""
+    signer = primary_of(scene, without_signatures(lines), THIRD, signed=True)
+    signed = transfer(signer)
+    signer.kill(), primary.kill()
+    return primary_of(scene, signed)
+
+
+def elect_another(group):
+    old = group.wait_for_leader()
+    group.ctl("transfer-leader", group.followers()[0].name)
+    group.wait_for_leader(besides=[old.name])
+
+
+UNPROVEN = "its primary wasn't seen to sign a change"
+
+
+def test_a_primary_that_signs_is_rehearsed_by_each_leader(scene):
+    primary = scene.primary(signed=True)
+    scene.secondary()
     group = scene.group()
     wait_for_row(group, "dns rehearsal", "pass", "reached every name server within")
+    elect_another(group)
+    wait_for_row(group, "dns rehearsal", "pass", "reached every name server within")
     assert "done" in switch_over(group, WEST)
+
+    # Another server may lack the keys, although its copy of the zone has a new and valid signature.
+    copy = primary_of(scene, transfer(primary), THIRD)
+    serial = copy.serial()
+    group.apply_spec(group.ctl("spec", "get").stdout.replace(PRIMARY, THIRD))
+    wait_for_row(group, "dns rehearsal", "pass", UNPROVEN)
+    assert copy.serial() == serial
+
+
+def test_a_zone_that_a_job_signs_is_not_rehearsed(scene):
+    def leaves_alone(primary):
+        signed = transfer(primary)
+        wait_for_row(group, "dns rehearsal", "pass", UNPROVEN, "noctuactl adopt nocturnal")
+        assert transfer(primary) == signed
+        assert group.ctl("ready", "nocturnal", check=False).returncode == 0
+
+    primary = scene.primary(name_servers=None, notify=())
+    group = scene.group()
+    wait_for_row(group, "dns rehearsal", "pass", "reached every name server within")
+    # The job also signs the last rehearsal, which is seconds old. This leader knows that it was unsigned.
+    lines = transfer(primary)
+    primary = sign_by_job(scene, primary, lines)
+    leaves_alone(primary)
+
+    # A new leader finds a rehearsal that was written an hour ago, or none.
+    an_hour_ago = f"{noctua.REHEARSAL}/{int(time.time() - 3600) * 1000}"
+    for found in ([re.sub(rf"{noctua.REHEARSAL}/\d+", an_hour_ago, line) for line in lines],
+                  [line for line in lines if not line.startswith(REHEARSAL)]):
+        primary = sign_by_job(scene, primary, found)
+        elect_another(group)
+        leaves_alone(primary)
+
+    primary.kill()
+    primary_of(scene, lines, signed=True)
+    group.adopt()
+    wait_for_row(group, "dns rehearsal", "pass", "reached every name server within")
 
 
 def test_only_a_dead_region_is_left_if_the_primary_cannot_sign(scene):

@@ -1,6 +1,7 @@
 /* Rehearses a real change in each zone of each service (docs/topics/dns.md#rehearsals). The leader
  * changes a TXT record below the service's fence, and times its arrival at the zone's name servers.
- * In an own zone, it also checks that the primary signs changes, if the zone is signed.
+ * If an own zone is signed, the leader also checks the signatures, and rehearses only with evidence
+ * that the primary signs changes.
  *
  * The findings aren't committed, so a new leader rehearses again. */
 #ifndef WATCH_REHEARSAL_WATCH_H
