@@ -118,7 +118,8 @@ struct driver_sent {
 
 /* A conditional change: it names the fence and state that the target had when it was read, and the
  * fence and state that it should get. The *target* itself refuses the change if its fence or state
- * is no longer the expected one. So a delayed or duplicated request does no harm.
+ * is no longer the expected one. So a delayed or duplicated request does no harm, unless the fence
+ * was deleted and a late adoption has recreated it (docs/reference/limits.md, "Late requests").
  *
  * A driver decides nothing, and remembers nothing about a change between calls. After a refusal or
  * a missing reply, the executor reads the target to learn whether the change took effect. */
