@@ -2,6 +2,7 @@
 servers and the resolver are real."""
 
 import contextlib
+import fnmatch
 import http.server
 import json
 import re
@@ -10,8 +11,10 @@ import tempfile
 import threading
 import time
 
+import manual
 import noctua
 import pytest
+import yaml
 from conftest import running_group
 from name_servers import Bind, Key, Knot, PowerDns, Unbound, program
 from noctua import wait_until
@@ -189,6 +192,23 @@ def test_a_rehearsal_is_timed_and_release_removes_its_record(scene, first, secon
 
     group.ctl("release", "--service", "nocturnal", "--reason", "test", "--yes")
     wait_until(lambda: primary.query(REHEARSAL, "TXT") == [], 30, "the record is gone")
+
+
+def test_the_manuals_filters_cover_every_record_that_noctua_adds(scene):
+    """The tools aren't installed, so their patterns are matched here as their documentation says."""
+    primary = scene.primary(name_servers=None, notify=())
+    before = {line.split()[0] for line in transfer(primary)}
+    wait_for_row(scene.group(), "dns rehearsal", "pass", "reached every name server within")
+    added = {name.removesuffix(f".{ZONE}.") for name in {line.split()[0] for line in transfer(primary)} - before}
+
+    section = manual.section(manual.read("topics/dns.md"), "Tools that own a whole zone")
+    octodns, = yaml.safe_load(manual.examples(section, "yaml")[0])["processors"].values()
+    expressions = [pattern[1:-1] for pattern in octodns["rejectlist"] if pattern.startswith("/")]
+    globs = re.findall(r'IGNORE\("(.*)", "TXT"\)', section)
+    assert len(added) == 2 and "records_exclusive" in section
+    for name in added:
+        assert any(re.search(expression, name) for expression in expressions), name
+        assert any(fnmatch.fnmatch(name, glob) for glob in globs), name
 
 
 def test_a_policy_may_forbid_the_rehearsal(scene):

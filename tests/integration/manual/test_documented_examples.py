@@ -167,8 +167,8 @@ PLACES = {
     "`notify:` of a service": [f"{SERVICE} notify"],
     "`notify: NAME:`": ["notify team"],
 }
-# The first keys of other programs' YAML, which is only parsed: Kubernetes, Argo CD and MongoDB.
-FOREIGN_KEYS = {"livenessProbe", "readinessProbe", "spec", "w", "tags"}
+# The first keys of other programs' YAML, which is only parsed: Kubernetes, Argo CD, MongoDB and octoDNS.
+FOREIGN_KEYS = {"livenessProbe", "readinessProbe", "spec", "w", "tags", "processors"}
 
 
 def child(node, key):
