@@ -41,6 +41,7 @@ install_data(
   'terraform/example/needs.json',
   'terraform/example/network.tf',
   'terraform/install.sh.tftpl',
+  'terraform/install.tf',
   'terraform/main.tf',
   'terraform/node/main.tf',
   'terraform/outputs.tf',

@@ -127,8 +127,5 @@ module "node" {
 resource "local_file" "install" {
   filename        = "${path.root}/install-${var.name}.sh"
   file_permission = "0755"
-  content = templatefile("${path.module}/install.sh.tftpl", {
-    group = var.name
-    nodes = join("\n", [for name, node in var.nodes : "${name},${node.region},${local.addresses[name]}"])
-  })
+  content         = local.install_script
 }

@@ -10,8 +10,7 @@ variable "name" {
 
 variable "nodes" {
   description = <<-END
-    The nodes, by name. In the spec that `noctuactl init` writes, the first name in alphabetical order is in the
-    service's home, and the second in its standby. `ami` is a Debian image, and counts only for a new machine.
+    The nodes, by name. `ami` is a Debian image, and counts only for a new machine.
     Only a machine with `protected = false` can be terminated, and only one entry may say so.
   END
   type = map(object({
@@ -36,6 +35,21 @@ variable "nodes" {
     condition     = alltrue([for name in keys(var.nodes) : can(regex("^[a-z][a-z0-9-]{0,30}$", name))])
     error_message = "A node's name must start with a letter, and have at most 31 lowercase letters, digits and hyphens."
   }
+
+  # The region goes into a shell script. AWS adds partitions with new patterns of names, so only the characters are checked.
+  validation {
+    condition     = alltrue([for node in values(var.nodes) : can(regex("^[a-z][a-z0-9-]{0,30}$", node.region))])
+    error_message = "A node's region must be a name such as us-east-1, with at most 31 lowercase letters, digits and hyphens."
+  }
+}
+
+variable "home" {
+  description = <<-END
+    The region in which your service runs now, for the spec that the install script writes. By default, it is the
+    region of the node whose name comes first in the alphabet. The standby is the region of the first node elsewhere.
+  END
+  type        = string
+  default     = null
 }
 
 variable "discard" {

@@ -168,7 +168,7 @@ def test_the_name_and_the_kind_of_address_are_fixed(example, old, new):
 @pytest.mark.parametrize("old, new, name", [
     ("10.76.0.0/24", "10.77.0.0/24", "network.tf"),
     ("aws_vpc.this[node.region].id", '"vpc-00000001"', "main.tf"),
-    (N1, N1.replace("us-east-1", "us-east-2"), "main.tf"),
+    ('"us-east-1"', '"us-east-2"', "main.tf"),  # n1's region, and `home`
 ], ids=["network", "vpc", "region"])
 def test_another_place_for_a_machine_is_refused(example, old, new, name):
     example.edit(old, new, name)
@@ -223,7 +223,10 @@ def test_a_node_is_replaced_while_its_region_and_iam_are_dead(example):
     example.apply()
     assert links(example.seen()) == all_pairs("n1", "n2", "n3", "n4")
     example.edit(unprotected(N1), "")
+    assert "one of the nodes' regions" in example.tofu("plan", status=1)
+    example.edit('home = "us-east-1"', 'home = "us-west-2"')
     example.apply()
+    assert example.tofu("output", "-raw", "home") == "us-west-2"
     after = example.seen()
     assert {name: machine["id"] for name, machine in after.items()} == {
         name: machines[name]["id"] for name in ("n2", "n3", "n4")}

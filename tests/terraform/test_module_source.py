@@ -49,6 +49,17 @@ def plan_variables(folder, **changes):
     return tofu(folder, "plan", "-input=false")
 
 
+def apply_install_script(folder, **changes):
+    """Applies the part of the module that makes the script, with fixed addresses in place of the machines."""
+    for name in ("install.tf", "install.sh.tftpl"):
+        shutil.copy(MODULE / name, folder)
+    (folder / "stand-in.tf").write_text(
+        'locals { addresses = { for number, name in keys(var.nodes) : name => "192.0.2.${number + 1}" } }\n'
+        'output "script" { value = local.install_script }\n')
+    planned = plan_variables(folder, **changes)
+    return planned if planned.returncode != 0 else tofu(folder, "apply", "-auto-approve", "-input=false")
+
+
 def test_the_files_are_formatted():
     done = tofu(MODULE, "fmt", "-check", "-diff", "-recursive")
     assert done.returncode == 0, done.stdout + done.stderr
@@ -79,12 +90,48 @@ def test_values_at_the_limits_are_accepted(tmp_path):
         assert done.returncode == 0, done.stderr
 
 
+def test_the_regions_of_every_partition_are_accepted(tmp_path):
+    done = plan_variables(tmp_path, nodes=nodes(
+        "us-east-1", "ap-southeast-7", "cn-northwest-1", "us-gov-west-1", "us-iso-east-1", "us-isob-east-1",
+        "us-isof-south-1", "eu-isoe-west-1", "eusc-de-east-1"))
+    assert done.returncode == 0, done.stderr
+
+
+@pytest.mark.parametrize("given, home, standby", [(None, "us-west-2", "eu-west-1"),
+                                                  ("us-east-1", "us-east-1", "us-west-2")])
+def test_the_script_says_which_region_it_makes_home(tmp_path, given, home, standby):
+    done = apply_install_script(tmp_path, nodes=nodes("us-west-2", "eu-west-1", "us-east-1"), home=given)
+    assert done.returncode == 0, done.stderr
+    outputs = json.loads(tofu(tmp_path, "output", "-json").stdout)
+    assert outputs["home"]["value"] == home
+
+    (tmp_path / "install.sh").write_text(outputs["script"]["value"])
+    (tmp_path / "noctua.deb").touch()
+    (tmp_path / "bin").mkdir()
+    (tmp_path / "bin/noctuactl").symlink_to(noctua.NOCTUACTL)
+    (tmp_path / "bin/aws").symlink_to(shutil.which("false"))
+    (tmp_path / "bin/ssh").symlink_to(shutil.which("true"))
+    said = subprocess.run(["sh", "install.sh", "noctua.deb"], cwd=tmp_path, stdin=subprocess.DEVNULL, check=True,
+                          env={"HOME": str(tmp_path), "PATH": f"{tmp_path}/bin:{os.defpath}"}, capture_output=True,
+                          text=True).stdout
+    assert f"home is {home}, and its standby is {standby}" in said
+    assert f"home: {home}\n    targets: [{standby}]" in (tmp_path / "nocturnal/spec.yaml").read_text()
+
+
+def test_a_home_without_a_node_is_refused(tmp_path):
+    done = apply_install_script(tmp_path, home="d")
+    assert done.returncode == 1 and done.stderr.count("Error:") == 1
+    assert "one of the nodes' regions: a, b, c" in " ".join(done.stderr.split())
+
+
 @pytest.mark.parametrize("words, change", [
     ("three regions", {"nodes": nodes("a", "b", "b")}),
     ("Only one node", {"nodes": {name: {**node, "protected": name == "n0"}
                                  for name, node in nodes("a", "b", "c").items()}}),
     ("The name must", {"name": "it's"}),
     ("A node's name must", {"nodes": {f"{name},": node for name, node in nodes("a", "b", "c").items()}}),
+    ("A node's region must", {"nodes": nodes("a", "b", "it's")}),
+    ("A node's region must", {"nodes": nodes("a", "b", "us-east-1\n")}),
     ("at least one IPv4 network", {"operators": []}),
     ("at least one IPv4 network", {"operators": ["198.51.100.7"]}),
     ("only IPv4 networks", {"pollers": ["::/0"]}),

@@ -8,7 +8,10 @@ locals {
   ssh_public_key = file("~/.ssh/id_ed25519.pub")
   debian         = 13 # the release that you built the package on, for amd64
 
-  # The service's home, its standby, and the witness. Before you remove a node, apply `protected = false` for it.
+  # The region in which your service runs now. The first other node is in its standby, and the last is the witness.
+  home = "us-east-1"
+
+  # Before you remove a node, apply `protected = false` for it.
   nodes = {
     n1 = { region = "us-east-1" }
     n2 = { region = "us-west-2" }
@@ -67,6 +70,7 @@ data "aws_ami" "debian" {
 module "noctua" {
   source         = "./.."
   name           = local.name
+  home           = local.home
   operators      = local.operators
   ssh_public_key = local.ssh_public_key
   discard        = var.discard
@@ -80,6 +84,10 @@ module "noctua" {
       ami       = node.region == var.dead_region ? "unknown" : data.aws_ami.debian[node.region].id
     })
   }
+}
+
+output "home" {
+  value = module.noctua.home
 }
 
 output "addresses" {
