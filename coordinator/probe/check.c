@@ -18,16 +18,25 @@ enum {
     LAST_LOOK_MS = 1,
 };
 
+/* Returns NULL for a check whose results are fed to the engine, or whose type is unknown. */
+static const struct probe_transport *transport_of(const struct probe_check *check) {
+    static const struct probe_transport *const transports[PROBE_TYPE_COUNT] = {
+#define X(NAME, scheme, transport) [PROBE_TYPE_##NAME] = (transport),
+#include "probe/probe_types.def"
+    };
+    return (unsigned)check->target.type < PROBE_TYPE_COUNT ? transports[check->target.type] : NULL;
+}
+
 /* Opens what a check needs to send probes. False: libcurl refuses one of the options. */
 static bool open_transport(struct probe_check *check) {
     if (!check->endpoint.is_literal) {
         check->host = resolver_acquire(check->engine->resolver, check->endpoint.host);
     }
-    return check->target.type == PROBE_TYPE_TCP || probe_http_open(check);
+    return transport_of(check)->open(check);
 }
 
 static bool sends_probes(const struct probe_check *check) {
-    return !check->endpoint.is_unusable && check->target.type != PROBE_TYPE_FED;
+    return !check->endpoint.is_unusable && transport_of(check) != NULL;
 }
 
 struct probe_check *probe_check_create(struct probe_engine *engine,
@@ -48,9 +57,6 @@ struct probe_check *probe_check_create(struct probe_engine *engine,
                               .errors_window_ms = target->errors_window_ms,
                               .is_source = target->is_source};
     probe_debounce_init(&check->debounce, &rule);
-    if (target->type == PROBE_TYPE_TCP) {
-        check->doubt.last.kind = doubt_connection(endpoint->host, endpoint->port);
-    }
     if (sends_probes(check) && !open_transport(check)) {
         check->endpoint.is_unusable = true;
         LOG_EVENT(PROBE_TARGET_UNUSABLE, LOG_TEXT("check", target->check),
@@ -64,10 +70,8 @@ struct probe_check *probe_check_create(struct probe_engine *engine,
 
 /* Ends the probe in flight, if there is one, without a result. */
 static void stop(struct probe_check *check) {
-    if (check->phase == PROBE_RUNNING && check->target.type == PROBE_TYPE_TCP) {
-        probe_tcp_stop(check);
-    } else if (check->phase == PROBE_RUNNING) {
-        probe_http_stop(check);
+    if (check->phase == PROBE_RUNNING) {
+        transport_of(check)->stop(check);
     }
     resolver_wait_cancel(&check->wait);
 }
@@ -80,8 +84,11 @@ static void on_timer_closed(uv_handle_t *handle) {
 }
 
 void probe_check_close(struct probe_check *check) {
+    const struct probe_transport *transport = transport_of(check);
     stop(check);
-    probe_http_close(check);
+    if (transport != NULL && transport->close != NULL) {
+        transport->close(check);
+    }
     if (check->host != NULL) {
         resolver_host_release(check->host);
     }
@@ -129,8 +136,7 @@ static void connect_to_target(struct probe_check *check) {
         check->address_count = check->host->address_count;
     }
     check->phase = PROBE_RUNNING;
-    enum probe_result_code code =
-        check->target.type == PROBE_TYPE_TCP ? probe_tcp_start(check) : probe_http_start(check);
+    enum probe_result_code code = transport_of(check)->start(check);
     if (code != PROBE_OK) {
         probe_check_finish(check, code, 0);
     }
@@ -160,8 +166,9 @@ static void begin(struct probe_check *check, uint64_t now_ms) {
     check->phase = PROBE_RESOLVING;
     arm(check, check->target.timeout_ms);
     check->start_loop_ms = uv_now(engine->loop);
+    const struct probe_transport *transport = transport_of(check);
     enum probe_result_code files =
-        check->target.type != PROBE_TYPE_TCP ? probe_http_prepare(check) : PROBE_OK;
+        transport->prepare != NULL ? transport->prepare(check) : PROBE_OK;
     if (files != PROBE_OK) {
         probe_check_finish(check, files, 0);
     } else if (check->host == NULL ||
@@ -179,8 +186,7 @@ static enum probe_result_code timeout_code(const struct probe_check *check) {
     if (check->phase == PROBE_RESOLVING) {
         return PROBE_DNS_TIMEOUT;
     }
-    return check->target.type == PROBE_TYPE_TCP ? PROBE_TIMEOUT_CONNECT
-                                                : probe_http_timeout_code(check);
+    return transport_of(check)->timeout_code(check);
 }
 
 static void on_timer(uv_timer_t *timer) {

@@ -68,7 +68,7 @@ struct probe_http {
     bool is_examined, keeps_body; /* of the probe in flight */
     bool body_full, header_full;
     bool connected;                     /* this probe has begun its handshake or request */
-    enum probe_result_code looked_code; /* the last result of probe_http_prepare */
+    enum probe_result_code looked_code; /* the last result of the transport's `prepare` */
     struct probe_certificate certificate;
     char message[CURL_ERROR_SIZE];
 };
@@ -114,29 +114,27 @@ void probe_check_close(struct probe_check *check);
 void probe_check_finish(struct probe_check *check, enum probe_result_code code,
                         uint32_t http_status);
 
-/* --- tcp.c --- */
+/* How the probes of a check reach its target. probe_types.def names a transport for each type. */
+struct probe_transport {
+    /* Makes what all probes of the check share. False: the check's options can't be used. */
+    bool (*open)(struct probe_check *check);
+    /* Frees that, also if `open` has failed or wasn't called. No probe is in flight. May be NULL.
+     */
+    void (*close)(struct probe_check *check);
+    /* Reads the files and secrets that the check names, before each probe. Returns PROBE_OK, or the
+     * void code that tells what this node can't use. May be NULL. */
+    enum probe_result_code (*prepare)(struct probe_check *check);
+    /* Returns PROBE_OK if the probe is under way; probe_check_finish is then called later. Any
+     * other code is the result of a probe that has ended at once. */
+    enum probe_result_code (*start)(struct probe_check *check);
+    void (*stop)(struct probe_check *check);
+    /* Returns the result of the probe in flight if it timed out now. */
+    enum probe_result_code (*timeout_code)(const struct probe_check *check);
+};
 
-/* Returns PROBE_OK if the probe is under way; probe_check_finish is then called later. Any other
- * code is the result of a probe that has ended at once. */
-enum probe_result_code probe_tcp_start(struct probe_check *check);
-void probe_tcp_stop(struct probe_check *check);
-/* Returns the result of a probe whose connect(2) has failed with this errno. */
+extern const struct probe_transport probe_http_transport, probe_tcp_transport;
+
+/* Returns the result of a probe whose connect(2) has failed with this errno (tcp.c). */
 enum probe_result_code probe_connect_result(int error_number);
-
-/* --- http.c --- */
-
-/* Makes the check's libcurl handle, with the options that are the same in every probe, and assigns
- * the check to a shard. False: libcurl refuses an option. */
-bool probe_http_open(struct probe_check *check);
-/* If a probe is in flight, call probe_http_stop first. */
-void probe_http_close(struct probe_check *check);
-/* Reads the files and secrets that the check names; call this function before each probe. Returns
- * PROBE_OK, or the void code that tells what this node can't use. Logs each change of that code. */
-enum probe_result_code probe_http_prepare(struct probe_check *check);
-/* Returns as probe_tcp_start does. */
-enum probe_result_code probe_http_start(struct probe_check *check);
-void probe_http_stop(struct probe_check *check);
-/* Returns the result of the probe in flight if it timed out now. */
-enum probe_result_code probe_http_timeout_code(const struct probe_check *check);
 
 #endif

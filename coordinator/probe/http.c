@@ -270,7 +270,7 @@ static bool pin_addresses(struct probe_check *check) {
            curl_easy_setopt(http->easy, CURLOPT_CONNECT_TO, http->connect_to) == CURLE_OK;
 }
 
-enum probe_result_code probe_http_start(struct probe_check *check) {
+static enum probe_result_code probe_http_start(struct probe_check *check) {
     struct probe_http *http = &check->http;
     buffer_clear(&http->body);
     const struct probe_target *target = &check->target;
@@ -336,7 +336,8 @@ static enum probe_result_code set_headers(struct probe_check *check, struct erro
     return code == PROBE_OK && !whole ? PROBE_INTERNAL : code;
 }
 
-enum probe_result_code probe_http_prepare(struct probe_check *check) {
+/* Logs each change of the result. */
+static enum probe_result_code probe_http_prepare(struct probe_check *check) {
     struct probe_files *files = &check->http.shard->files;
     enum probe_result_code code = probe_files_read(files, &check->target);
     struct error why = files->why;
@@ -351,12 +352,12 @@ enum probe_result_code probe_http_prepare(struct probe_check *check) {
     return code;
 }
 
-void probe_http_stop(struct probe_check *check) {
+static void probe_http_stop(struct probe_check *check) {
     (void)curl_multi_remove_handle(check->http.shard->multi.curl, check->http.easy);
     buffer_finish(&check->http.body);
 }
 
-enum probe_result_code probe_http_timeout_code(const struct probe_check *check) {
+static enum probe_result_code probe_http_timeout_code(const struct probe_check *check) {
     return check->http.connected ? PROBE_TIMEOUT : PROBE_TIMEOUT_CONNECT;
 }
 
@@ -509,7 +510,9 @@ static void release_shard(struct probe_shard *shard) {
     }
 }
 
-bool probe_http_open(struct probe_check *check) {
+/* Makes the check's libcurl handle, with the options that are the same in every probe, and assigns
+ * the check to a shard. */
+static bool probe_http_open(struct probe_check *check) {
     const struct probe_target *target = &check->target;
     struct probe_http *http = &check->http;
     http->easy = curl_easy_init();
@@ -525,7 +528,7 @@ bool probe_http_open(struct probe_check *check) {
            (target->query.text[0] == '\0' || set_query(http->easy, &target->query));
 }
 
-void probe_http_close(struct probe_check *check) {
+static void probe_http_close(struct probe_check *check) {
     struct probe_http *http = &check->http;
     curl_easy_cleanup(http->easy);
     curl_slist_free_all(http->headers);
@@ -537,3 +540,12 @@ void probe_http_close(struct probe_check *check) {
     }
     *http = (struct probe_http){0};
 }
+
+const struct probe_transport probe_http_transport = {
+    .open = probe_http_open,
+    .close = probe_http_close,
+    .prepare = probe_http_prepare,
+    .start = probe_http_start,
+    .stop = probe_http_stop,
+    .timeout_code = probe_http_timeout_code,
+};

@@ -63,8 +63,10 @@ static void fill_source(const struct spec_check *check, const char *url, const c
 static void fill_target(const struct observer *observer, const struct spec *spec,
                         const struct spec_check *check, uint32_t service, uint32_t region,
                         struct probe_target *ret) {
-    static const enum probe_type types[CHECK_TYPE_COUNT] = {PROBE_TYPE_HTTP, PROBE_TYPE_HTTPS,
-                                                            PROBE_TYPE_TCP, PROBE_TYPE_FED};
+    static const enum probe_type types[CHECK_TYPE_COUNT] = {
+#define X(number, NAME, scheme, PROBE) [CHECK_##NAME] = PROBE_TYPE_##PROBE,
+#include "core/check_kinds.def"
+    };
     ret->service = service;
     ret->region = region;
     ret->type = types[check->type];

@@ -13,10 +13,10 @@ static bool is_terminated(const char *text, size_t size) {
     return memchr(text, '\0', size) != NULL;
 }
 
-static const char *const schemes[] = {[PROBE_TYPE_HTTP] = "http",
-                                      [PROBE_TYPE_HTTPS] = "https",
-                                      [PROBE_TYPE_TCP] = "tcp",
-                                      [PROBE_TYPE_FED] = ""};
+static const char *const schemes[] = {
+#define X(NAME, scheme, transport) [PROBE_TYPE_##NAME] = (scheme),
+#include "probe/probe_types.def"
+};
 
 enum error_code probe_target_check_texts(const struct probe_target *t, struct error *error) {
     bool ok = is_terminated(t->check, sizeof t->check) && is_terminated(t->url, sizeof t->url) &&

@@ -17,6 +17,8 @@ struct probe_connect {
     SLIST_ENTRY(probe_connect) next;
 };
 
+static void probe_tcp_stop(struct probe_check *check);
+
 enum probe_result_code probe_connect_result(int error_number) {
     switch (error_number) {
     case ECONNREFUSED:
@@ -103,7 +105,7 @@ static void attempt(struct probe_check *check, const struct sockaddr_storage *ad
     }
 }
 
-enum probe_result_code probe_tcp_start(struct probe_check *check) {
+static enum probe_result_code probe_tcp_start(struct probe_check *check) {
     assert(SLIST_EMPTY(&check->connects));
     check->connect_code = PROBE_INTERNAL;
     for (size_t i = 0; i < check->address_count; i++) {
@@ -112,8 +114,25 @@ enum probe_result_code probe_tcp_start(struct probe_check *check) {
     return SLIST_EMPTY(&check->connects) ? check->connect_code : PROBE_OK;
 }
 
-void probe_tcp_stop(struct probe_check *check) {
+static void probe_tcp_stop(struct probe_check *check) {
     while (!SLIST_EMPTY(&check->connects)) {
         give_up(SLIST_FIRST(&check->connects));
     }
 }
+
+static bool probe_tcp_open(struct probe_check *check) {
+    check->doubt.last.kind = doubt_connection(check->endpoint.host, check->endpoint.port);
+    return true;
+}
+
+static enum probe_result_code probe_tcp_timeout_code(const struct probe_check *check) {
+    (void)check;
+    return PROBE_TIMEOUT_CONNECT;
+}
+
+const struct probe_transport probe_tcp_transport = {
+    .open = probe_tcp_open,
+    .start = probe_tcp_start,
+    .stop = probe_tcp_stop,
+    .timeout_code = probe_tcp_timeout_code,
+};

@@ -16,7 +16,6 @@
 #define URL_DOC "a URL with $region in it, or a mapping region: URL; http, https or tcp"
 
 static const char *const standby_words[] = {"up", "skip", NULL};
-static const char *const schemes[] = {"http", "https", "tcp", NULL}; /* as in enum check_type */
 
 #define AT(member) VALUE_AT(struct spec_check, member)
 
@@ -85,6 +84,20 @@ static bool has_url(const struct spec_check *check) {
     return has;
 }
 
+/* Returns the kind of check whose URLs have this scheme, or NONE_INDEX. */
+static uint32_t find_kind(const char *wanted) {
+    static const char *const schemes[] = {
+#define X(number, NAME, scheme, PROBE) [CHECK_##NAME] = (scheme),
+#include "core/check_kinds.def"
+    };
+    for (uint32_t kind = 0; kind < CHECK_TYPE_COUNT; kind++) {
+        if (schemes[kind][0] != '\0' && text_equal(schemes[kind], wanted)) {
+            return kind;
+        }
+    }
+    return NONE_INDEX;
+}
+
 /* Expands, checks and stores the URL for one region. */
 static bool take_url(const struct service_reader *s, struct spec_check *check, uint32_t region,
                      const struct yaml_node *node) {
@@ -96,7 +109,7 @@ static bool take_url(const struct service_reader *s, struct spec_check *check, u
     }
     struct url url;
     const char *wrong = url_parse(text, &url);
-    uint32_t type = value_find_word(schemes, url.scheme);
+    uint32_t type = find_kind(url.scheme);
     if (wrong != NULL) {
         find_error(s->findings, node, "url: %.120s %s", text, wrong);
     } else if (text_equal(url.scheme, "mongodb") || text_equal(url.scheme, "mongodb+srv")) {

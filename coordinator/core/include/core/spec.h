@@ -18,7 +18,11 @@ enum service_mode { MODE_OBSERVE, MODE_ADVISE, MODE_AUTO, SERVICE_MODE_COUNT };
 
 #define STATUS_CODE_MAX 999 /* three digits (RFC 9110, section 15) */
 
-enum check_type { CHECK_HTTP, CHECK_HTTPS, CHECK_TCP, CHECK_CLOUDWATCH, CHECK_TYPE_COUNT };
+enum check_type {
+#define X(number, NAME, scheme, PROBE) CHECK_##NAME = (number),
+#include "core/check_kinds.def"
+    CHECK_TYPE_COUNT
+};
 enum check_standby { STANDBY_UP, STANDBY_SKIP, CHECK_STANDBY_COUNT };
 
 /* What a standby must do for the requests of `public_url`: answer them, show the right certificate

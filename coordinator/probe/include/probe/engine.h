@@ -47,10 +47,8 @@
 #define PROBE_STALL_MS 1000          /* default of stall_ms */
 
 enum probe_type {
-    PROBE_TYPE_HTTP,
-    PROBE_TYPE_HTTPS,
-    PROBE_TYPE_TCP,
-    PROBE_TYPE_FED, /* never probed here: its results come by probe_engine_feed */
+#define X(NAME, scheme, transport) PROBE_TYPE_##NAME,
+#include "probe/probe_types.def"
     PROBE_TYPE_COUNT
 };
 
