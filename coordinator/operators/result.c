@@ -137,27 +137,50 @@ static void say_still_down(const struct facts *facts, uint32_t service, struct a
                       document_duration(for_ms, since));
 }
 
-/* Appends the moves that follow now that an override has ended. `only` is the override's service,
- * or NONE_INDEX for all services. */
+/* A veto comes too late for a move that has begun, but a pause still holds its next step. */
+static bool is_too_soon_for_veto(const struct held_move *move) {
+    bool waits =
+        move->end_ms != 0 || move->to == NONE_INDEX || move->needs_more || move->needs_window;
+    return move->is_open || !waits;
+}
+
+static void say_released_move(const struct facts *facts, uint32_t service,
+                              const struct held_move *move, struct answer *answer) {
+    char words[CONCERN_TEXT_SIZE] = "";
+    char at[CLOCK_TEXT_SIZE];
+    if (move->end_ms != 0) {
+        concern_say(words, "is still held until %s, and then ",
+                    document_clock_or_date(facts, move->end_ms, at));
+    }
+    held_move_say(facts->state, move, words);
+    (void)TEXT_APPEND(answer->message, ". %s %s", facts->state->services[service].name, words);
+}
+
+/* Appends the moves that follow now that an override has ended, and the command that stops them.
+ * `only` is the override's service, or NONE_INDEX for all services. */
 static void say_released_moves(const struct facts *facts, uint32_t only, struct answer *answer) {
     uint32_t count = 0;
+    const char *first = NULL;
+    bool needs_pause = false;
     for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
         struct held_move move;
-        char words[CONCERN_TEXT_SIZE] = "";
-        if ((only == NONE_INDEX || s == only) && held_move_find(facts, s, &move) &&
-            move.end_ms != UINT64_MAX && count++ == 0) {
-            char at[CLOCK_TEXT_SIZE];
-            if (move.end_ms != 0) {
-                concern_say(words, "is still held until %s, and then ",
-                            document_clock_or_date(facts, move.end_ms, at));
-            }
-            held_move_say(facts->state, &move, words);
-            (void)TEXT_APPEND(answer->message, ". %s %s", facts->state->services[s].name, words);
+        bool is_meant = only == NONE_INDEX || s == only;
+        if (!is_meant || !held_move_find(facts, s, &move) || move.end_ms == UINT64_MAX) {
+            continue;
+        }
+        needs_pause = needs_pause || is_too_soon_for_veto(&move);
+        if (count++ == 0) {
+            first = facts->state->services[s].name;
+            say_released_move(facts, s, &move, answer);
         }
     }
-    if (count > 1) {
-        (void)TEXT_APPEND(answer->message, ". %" PRIu32 " services will move in all: %s", count,
-                          ADVICE(status));
+    if (count == 1) {
+        (void)TEXT_APPEND(answer->message, ". To stop it: %s",
+                          needs_pause ? ADVICE(pause, first) : ADVICE(veto, first));
+    } else if (count > 1) {
+        (void)TEXT_APPEND(answer->message,
+                          ". %" PRIu32 " services will move in all (%s). To stop them: %s", count,
+                          ADVICE(status), needs_pause ? ADVICE(pause_all) : ADVICE(veto_all));
     }
 }
 

@@ -33,12 +33,24 @@ def test_a_veto_is_pasted_and_ended_on_a_terminal(bare_group, world):
     assert group.ask("veto", "nocturnal\r", "--reason", "\ufeffINC-1\r\nfreeze\r")["reason"] == "INC-1\nfreeze"
     world.region(f"{EAST}/http", "status:404")
     noctua.wait_until(lambda: "at once" in str(group.ask("status")["held_moves"]), 20, "only the veto holds the move")
-    assert f"Without the veto, nocturnal moves to {WEST}" in str(on_terminal(group, "unveto", "nocturnal", types="no"))
-    assert group.service()["state"] == "vetoed"
-    group.ctl("pause", "nocturnal", "--for", "1h", "--reason", "INC-1")
-    assert "nocturnal is still held until " in group.ctl("unveto", "nocturnal").stdout
-    assert f"to {WEST}" in group.ctl("resume", "nocturnal").stdout
+    status, said = on_terminal(group, "unveto", "nocturnal", types="no")  # a question would get this answer
+    assert status == 0 and "Type" not in said, said
+    assert f"to {WEST}" in said and "To stop it: noctuactl pause nocturnal" in " ".join(said.split())
     group.wait_for_active(WEST)
+
+
+@pytest.mark.slow
+def test_the_end_of_a_hold_says_which_move_follows_and_how_to_stop_it(bare_group, world):
+    group = serve(bare_group, confirm="1m")
+    group.ctl("veto", "nocturnal", "--reason", "INC-1")
+    group.ctl("pause", "nocturnal", "--for", "1h", "--reason", "INC-1")
+    world.region(EAST, "refuse")
+    noctua.wait_until(lambda: group.events("suspect"), 20, "the region is suspected")
+    assert "nocturnal is still held until " in group.ctl("unveto", "nocturnal", "--yes").stdout
+    follows = f"nocturnal moves to {WEST} as soon as the outage is confirmed. To stop it: noctuactl veto nocturnal"
+    assert follows in group.ctl("resume", "nocturnal", "--yes").stdout
+    group.ctl("maintenance", EAST, "--reason", "INC-1")
+    assert follows in group.ctl("unmaintenance", EAST, "--yes").stdout
 
 
 @pytest.mark.slow
