@@ -66,7 +66,8 @@ static const char *offered_move(const json_t *explained) {
 static void skip_refused(struct evacuee *evacuee, const struct evacuation_answer *answer) {
     const json_t *failing = json_object_get(answer->document, "failing");
     char why[REASON_SIZE];
-    if (json_array_size(failing) == 0) {
+    /* A reason may cover all standbys, while the document has the gates of only one. */
+    if (answer->reason[0] != '\0' || json_array_size(failing) == 0) {
         skip(evacuee, answer->reason[0] == '\0' ? answer->message : answer->reason,
              answer->command[0] == '\0' ? ADVICE(explain, evacuee->name) : answer->command);
         return;

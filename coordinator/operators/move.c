@@ -78,7 +78,8 @@ static bool take_move(struct operator_request *request, const struct facts *fact
     }
     uint32_t active = facts->state->services[ret->service].active;
     uint32_t stays = active != NONE_INDEX ? active : spec->services[ret->service].home;
-    ret->to = execution_kind_moves(ret->kind)  ? preview_choose_destination(facts, ret->service)
+    enum gate why_not[REGION_MAX];
+    ret->to = execution_kind_moves(ret->kind) ? preview_choose_standby(facts, ret->service, why_not)
               : ret->kind == EXECUTION_STANDBY ? only_standby(spec, ret->service, active)
                                                : stays;
     return true;
@@ -90,7 +91,7 @@ static void say_no_target(const struct facts *facts, uint32_t service, struct an
     const struct spec *spec = &facts->state->spec;
     const struct service *s = &facts->state->services[service];
     enum gate why_not[REGION_MAX];
-    (void)preview_judge_regions(facts, service, why_not);
+    (void)preview_choose_standby(facts, service, why_not);
     answer_say(answer, "no region can take %s", spec->services[service].name);
     const char *before = ": ";
     for (uint32_t r = 0; r < spec->region_count; r++) {
@@ -105,6 +106,18 @@ static void say_no_target(const struct facts *facts, uint32_t service, struct an
     }
     (void)TEXT_COPY(answer->parts.reason, answer->message);
     (void)TEXT_APPEND(answer->message, ". Name one with --to REGION; --skip GATE accepts a risk");
+}
+
+/* Returns the document for a move that no region can take: the gates of the first standby, as
+ * `ready` shows them. If the rule objects to that standby although its gates pass, or if there is
+ * no standby, the document explains why Noctua wouldn't move the service either. */
+static json_t *explain_no_target(const struct facts *facts, const struct wanted_move *wanted) {
+    struct move_preview preview;
+    uint32_t standby = preview_first_standby(facts->state, wanted->service);
+    enum core_error error = preview_move_of_set(facts, wanted->service, wanted->kind, standby,
+                                                wanted->skip, &wanted->mongo, &preview);
+    bool fails_gate = error == CORE_OK && preview.failing != 0;
+    return document_explain(facts, wanted->service, fails_gate ? &preview : NULL);
 }
 
 bool request_fail_under_way(struct operator_request *request, const struct facts *facts,
@@ -140,6 +153,7 @@ static void refuse_move(struct operator_request *request, const struct facts *fa
                    s->name);
     } else if (error == CORE_NO_REGION && wanted->to == NONE_INDEX) {
         answer.exit_code = EXIT_CODE_REFUSED;
+        answer.document = explain_no_target(facts, wanted);
         say_no_target(facts, wanted->service, &answer);
     } else if (error == CORE_PLAN && wanted->kind == EXECUTION_REPAIR) {
         answer.exit_code = EXIT_CODE_REFUSED;

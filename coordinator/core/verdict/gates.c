@@ -88,11 +88,11 @@ static uint32_t read_choice(const struct state *state, const struct policy_input
     return s->ruling.chosen == 0 ? NONE_INDEX : (uint32_t)__builtin_ctz(s->ruling.chosen);
 }
 
-uint32_t policy_choose_destination(const struct state *state, const struct policy_input *input,
-                                   uint32_t service, enum gate why_not[REGION_MAX]) {
-    assert(service < SERVICE_MAX);
-    enum reason lacks[REGION_MAX];
-    uint32_t to = read_choice(state, input, service, lacks);
+/* Fills in `why_not` from the rule's `lacks`. Returns `to`, the rule's choice, or without a choice
+ * a region that must only stay up a little longer. */
+static uint32_t complete_choice(const struct state *state, uint32_t service, uint32_t to,
+                                const enum reason lacks[REGION_MAX],
+                                enum gate why_not[REGION_MAX]) {
     for (uint32_t r = 0; r < REGION_MAX; r++) {
         why_not[r] = reason_gate(lacks[r]);
     }
@@ -105,6 +105,28 @@ uint32_t policy_choose_destination(const struct state *state, const struct polic
         }
     }
     return to;
+}
+
+uint32_t policy_choose_destination(const struct state *state, const struct policy_input *input,
+                                   uint32_t service, enum gate why_not[REGION_MAX]) {
+    assert(service < SERVICE_MAX);
+    enum reason lacks[REGION_MAX];
+    uint32_t to = read_choice(state, input, service, lacks);
+    return complete_choice(state, service, to, lacks, why_not);
+}
+
+uint32_t policy_choose_standby(const struct state *state, const struct policy_input *input,
+                               uint32_t service, enum gate why_not[REGION_MAX]) {
+    assert(service < SERVICE_MAX);
+    const struct service *s = &state->services[service];
+    if (move_users_region(s) == s->active) {
+        return policy_choose_destination(state, input, service, why_not);
+    }
+    struct situation situation;
+    enum reason lacks[REGION_MAX];
+    situation_read_without_move(state, input, service, &situation);
+    uint32_t to = rule_choose(&situation, lacks);
+    return complete_choice(state, service, to, lacks, why_not);
 }
 
 static struct gate_reading make_gate_reading(bool pass, uint64_t value, uint64_t limit) {

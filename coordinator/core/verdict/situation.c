@@ -480,9 +480,8 @@ static void read_spec(const struct reading *r, struct situation *is) {
     }
 }
 
-void situation_read(const struct state *state, const struct policy_input *input, uint32_t service,
-                    struct situation *ret) {
-    assert(service < SERVICE_MAX);
+static void read_situation(const struct state *state, const struct policy_input *input,
+                           uint32_t service, bool has_move, struct situation *ret) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     struct reading r = {.state = state,
@@ -504,7 +503,7 @@ void situation_read(const struct state *state, const struct policy_input *input,
     ret->last = &s->ruling;
     /* Without a move to judge, take the active region as the users' region, even if an older move
      * has left the users elsewhere. A new failover would start from the active region. */
-    ret->users = is_judged(s) ? move_users_region(s) : s->adopted ? s->active : r.spec->home;
+    ret->users = has_move ? move_users_region(s) : s->adopted ? s->active : r.spec->home;
     ret->suspect_index = s->suspect.index;
     ret->is_suspected_of_errors = errors_are_the_reason(state, service);
     ret->had_errors = errors_are_seen(state, service, ret->users);
@@ -514,7 +513,7 @@ void situation_read(const struct state *state, const struct policy_input *input,
     ret->is_bounded = state->time_ms < bounds_fruitless_end_ms(state, service);
     bool has_stopped = execution->result == RESULT_STOPPED && s->ruling.epoch == execution->epoch;
     ret->stopped_at = has_stopped && move_has_cut_over(execution) ? execution->to : NONE_INDEX;
-    if (is_judged(s)) {
+    if (has_move) {
         read_dns_steps(&r, ret);
         read_move(&r, ret);
     }
@@ -524,4 +523,16 @@ void situation_read(const struct state *state, const struct policy_input *input,
     for (uint32_t i = 0; i < ret->order_count; i++) {
         ret->regions[ret->order[i]] = read_region(&r, ret, ret->order[i]);
     }
+}
+
+void situation_read(const struct state *state, const struct policy_input *input, uint32_t service,
+                    struct situation *ret) {
+    assert(service < SERVICE_MAX);
+    read_situation(state, input, service, is_judged(&state->services[service]), ret);
+}
+
+void situation_read_without_move(const struct state *state, const struct policy_input *input,
+                                 uint32_t service, struct situation *ret) {
+    assert(service < SERVICE_MAX);
+    read_situation(state, input, service, false, ret);
 }

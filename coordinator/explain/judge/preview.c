@@ -32,6 +32,18 @@ uint32_t preview_choose_destination(const struct facts *facts, uint32_t service)
     return preview_judge_regions(facts, service, why_not);
 }
 
+uint32_t preview_choose_standby(const struct facts *facts, uint32_t service,
+                                enum gate why_not[REGION_MAX]) {
+    struct policy_input own;
+    return policy_choose_standby(facts->state, facts_policy_input(facts, &own), service, why_not);
+}
+
+uint32_t preview_first_standby(const struct state *state, uint32_t service) {
+    const struct spec_service *spec = &state->spec.services[service];
+    bool is_at_home = state->services[service].active == spec->home;
+    return is_at_home && spec->target_count > 0 ? spec->targets[0] : spec->home;
+}
+
 /* Evaluates the gates like policy_read_gates, and returns the failing ones as bits. For an
  * automatic move it makes two adjustments, so that the result agrees with `noctuactl status`.
  *

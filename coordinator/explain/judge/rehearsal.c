@@ -190,7 +190,7 @@ static void rehearse_under(const struct facts *facts, uint32_t service, uint32_t
     ret->heard = leader == NONE_INDEX ? 0 : heard_by(facts, ret->survivors, leader);
     build_leader_input(facts, leader, ret->heard | find_survivors(facts, ret->lost, true), &input);
     view_without_region(facts, &input, service, ret->lost, &ret->mongo);
-    ret->to = to != NONE_INDEX ? to : policy_choose_destination(state, &input, service, why_not);
+    ret->to = to != NONE_INDEX ? to : policy_choose_standby(state, &input, service, why_not);
     ret->cut_off_members = silence_cut_off_voters(&ret->mongo, ret->to);
     ret->failing =
         policy_read_gates(state, &input, service, ret->to, true, 0, &ret->mongo, ret->gates);

@@ -212,17 +212,15 @@ static void add_runbooks(struct ready *ready) {
 
 enum core_error document_ready_move(const struct facts *facts, uint32_t service, uint32_t to,
                                     struct move_preview *ret) {
-    const struct spec_service *spec = &facts->state->spec.services[service];
-    const struct service *s = &facts->state->services[service];
-    if (to == NONE_INDEX && service_is_managed(s)) {
+    if (to == NONE_INDEX && service_is_managed(&facts->state->services[service])) {
         struct rehearsal rehearsal;
+        enum gate why_not[REGION_MAX];
         rehearse(facts, service, NONE_INDEX, &rehearsal);
-        to = rehearsal.to != NONE_INDEX ? rehearsal.to : preview_choose_destination(facts, service);
+        to = rehearsal.to != NONE_INDEX ? rehearsal.to
+                                        : preview_choose_standby(facts, service, why_not);
     }
-    /* If no region is fit to be the destination, take the first standby, so that the output of
-     * `noctuactl ready` says what is wrong with it. */
     if (to == NONE_INDEX) {
-        to = s->active != spec->home || spec->target_count == 0 ? spec->home : spec->targets[0];
+        to = preview_first_standby(facts->state, service);
     }
     /* A zone that can't sign closes a gate only while the active region serves. */
     struct facts without_dns = *facts;

@@ -216,7 +216,8 @@ enum error_code connection_call(struct connection *connection, Noctua__Request *
     }
     reply->document = document == NULL ? strdup("") : json_dumps(document, 0);
     reply->message = strdup("Reworded. See noctuactl status, then noctuactl adopt it");
-    reply->reason = strdup("nobody has adopted it");
+    /* A refusal by gates has its reasons in the document. */
+    reply->reason = strdup(document == NULL ? "nobody has adopted it" : "");
     reply->command = strdup("noctuactl adopt it");
     json_decref(document);
     *ret_reply = reply;

@@ -1,10 +1,12 @@
 /* `ready`, against what happens then: what it passes, an automatic failover does. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "test.h"
 #include "base/text.h"
 #include "explain/ready.h"
-#include "shown.h"
+#include "explain/words.h"
+#include "move_scene.h"
 
 #define HOUR_MS 3600000
 
@@ -271,4 +273,58 @@ TEST(test_rows_of_a_latch, SHOWN) {
     latch.is_armed = false;
     group_service(&group)->active = WEST;
     assert_string_equal(latch_row("latch records", "away from home"), "pass");
+}
+
+static void expect_a_standby_to_be_rehearsed(void) {
+    (void)is_ready_by_reports();
+    assert_string_not_equal(json_string_value(at("to")),
+                            region_name(group.state, group_service(&group)->active));
+}
+
+/* Asks before each entry of the open move, until a step of this kind comes next. */
+static void ask_at_each_entry_until(enum step_kind kind) {
+    for (;;) {
+        group_rule(&group, 0);
+        expect_a_standby_to_be_rehearsed();
+        struct command *next = group_next_step(&group, 0);
+        if (next == NULL || group_execution(&group)->steps[next->step.step].kind == kind) {
+            free(next);
+            return;
+        }
+        assert_int_equal(group_do(&group, next), CORE_OK);
+    }
+}
+
+TEST(test_ready_answers_at_every_moment_of_a_move, SHOWN) {
+    static const struct {
+        bool is_switchover;
+        enum opinion_value east, west; /* from the switch on */
+        enum execution_turn turn;
+    } rows[] = {
+        {true, OPINION_UP, OPINION_UP, TURN_NONE},
+        {true, OPINION_UP, OPINION_DOWN, TURN_UNDO},
+        {false, OPINION_DOWN, OPINION_UP, TURN_NONE},
+        {false, OPINION_UP, OPINION_DOWN, TURN_REDIRECT},
+        {false, OPINION_DOWN, OPINION_DOWN, TURN_REDIRECT},
+    };
+    static const enum opinion_value outage[REGION_MAX] = {OPINION_DOWN,
+                                                          OPINION_UP, [NORTH] = OPINION_UP};
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        const enum opinion_value later[REGION_MAX] = {rows[i].east,
+                                                      rows[i].west, [NORTH] = OPINION_UP};
+        open_with(WITH_NORTH);
+        if (rows[i].is_switchover) {
+            begin_switchover(STEP_LEASE);
+        } else {
+            begin_failover(outage);
+        }
+        ask_at_each_entry_until(STEP_DNS);
+        for (int second = 0; second < 70 && group_execution(&group)->turn == TURN_NONE; second++) {
+            pass(later, 1);
+            expect_a_standby_to_be_rehearsed();
+        }
+        assert_int_equal(group_execution(&group)->turn, rows[i].turn);
+        ask_at_each_entry_until(STEP_KIND_COUNT);
+        assert_false(is_moving(&group));
+    }
 }

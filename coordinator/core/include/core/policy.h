@@ -332,6 +332,12 @@ bool region_is_silent(const struct state *state, uint32_t region);
  * that stands for what region r lacks, or GATE_COUNT. */
 uint32_t policy_choose_destination(const struct state *state, const struct policy_input *input,
                                    uint32_t service, enum gate why_not[REGION_MAX]);
+/* The same for a new move out of the active region, such as a person orders or `ready` rehearses.
+ * The two differ between a move's switch and its change of DNS. The rule then still looks for a way
+ * out of the users' region, so policy_choose_destination may return the active region, and never
+ * returns the region that the move has left. */
+uint32_t policy_choose_standby(const struct state *state, const struct policy_input *input,
+                               uint32_t service, enum gate why_not[REGION_MAX]);
 
 /* Evaluates all gates for a move of the service to the region `to`, which is NONE_INDEX if no
  * destination was found. Returns a bitmask of the gates that fail.

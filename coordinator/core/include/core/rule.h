@@ -170,6 +170,9 @@ bool rule_needs_dns(const struct state *state, uint32_t service);
 /* Gathers the facts about the service. `ret->last` points to the last ruling in `state`. */
 void situation_read(const struct state *state, const struct policy_input *input, uint32_t service,
                     struct situation *ret);
+/* The same as if no move were open, so that the active region counts as the users' region. */
+void situation_read_without_move(const struct state *state, const struct policy_input *input,
+                                 uint32_t service, struct situation *ret);
 
 /* Makes a new ruling, which says where the service should be and how far its open move may go. Also
  * updates the deadlines and other notes of the last ruling, and chooses a failover's destination if

@@ -37,12 +37,18 @@ struct move_preview {
     bool overrules; /* see struct execution */
 };
 
-/* Returns the destination that the policy would choose now. It is used when a person asks for a
- * move without naming a destination. Returns NONE_INDEX if no region is fit. */
+/* Returns the destination that the policy would choose now, or NONE_INDEX if no region is fit. */
 uint32_t preview_choose_destination(const struct facts *facts, uint32_t service);
 /* The same, and stores the gate that each region fails, or GATE_COUNT, in `why_not`. */
 uint32_t preview_judge_regions(const struct facts *facts, uint32_t service,
                                enum gate why_not[REGION_MAX]);
+/* The same for a person who asks for a move without naming a destination. The result is never the
+ * active region, not even in the middle of a move (policy_choose_standby). */
+uint32_t preview_choose_standby(const struct facts *facts, uint32_t service,
+                                enum gate why_not[REGION_MAX]);
+/* Returns the standby that a document examines if none is fit, so that it can say what is wrong
+ * there. For a service without a standby, that is its home. */
+uint32_t preview_first_standby(const struct state *state, uint32_t service);
 
 /* Previews a move or an adoption that an operator asks for, with region `to` as the destination. A
  * failing gate isn't an error; it is recorded in *ret.
