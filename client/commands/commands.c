@@ -308,7 +308,7 @@ const struct client_command client_commands[] = {
      "move a service out of its region now", .run = run_move,
      .kind = NOCTUA__MOVE_REQUEST__KIND__FAILOVER},
     {"switchover", "SERVICE", 1, 1, TAKES(PLAN_OPTIONS, OPTION_TO),
-     "move a service while both regions are well", .run = run_move,
+     "move a service as planned, with a handover from the old region", .run = run_move,
      .kind = NOCTUA__MOVE_REQUEST__KIND__SWITCHOVER},
     {"evacuate", "REGION", 1, 1, TAKES(MOVE_OPTIONS, OPTION_TO),
      "move every service out of a region, then set its maintenance", .run = run_evacuate},

@@ -112,7 +112,8 @@ void document_append_choices_of_refusal(const struct facts *facts, const struct 
                        ADVICE(ready, s->name));
     } else if (unready == GATE_TARGET_NEEDS_FAILOVER) {
         (void)document_offer_skipping(facts, asked, EXECUTION_FAILOVER,
-                                      "a switchover needs the old region", choices);
+                                      "in a switchover, before_switch needs the old region",
+                                      choices);
     } else {
         (void)document_offer_skipping(facts, asked, asked->kind, "", choices);
     }

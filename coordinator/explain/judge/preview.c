@@ -204,16 +204,40 @@ static void close_ready_gate(struct move_preview *preview, uint64_t value) {
     preview->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
 }
 
+static bool runs_program_before_switch(const struct spec_service *spec) {
+    uint32_t index = spec_find_runbook(spec, spec->before_switch);
+    if (index == NONE_INDEX) {
+        return false;
+    }
+    const struct spec_runbook *runbook = &spec->runbooks[index];
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        if (runbook->steps[i].kind == RUN_PROGRAM) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether a switchover would wait in vain for the active region. Noctua's own steps need nothing
+ * from a dead region. But a switchover tells the programs of `before_switch` to hand the old store
+ * over, and to fail if they can't, which would keep the users in the dead region. While a node of
+ * that region reports, only the application may be down, and the handover saves the last writes. */
+static bool misses_old_region(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    bool is_suspected_dead = s->suspect.open && (!errors_are_the_reason(state, service) ||
+                                                 errors_became_death(state, service));
+    return is_suspected_dead && region_is_silent(state, s->active) &&
+           runs_program_before_switch(&state->spec.services[service]);
+}
+
 /* Adds a switchover's own conditions to the gate `target_ready`. Only the leader reads the zones,
  * so state_apply doesn't verify them. */
 static void read_switchover_gate(const struct facts *facts, struct move_preview *ret) {
     const struct state *state = facts->state;
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
     bool is_ruled = state_has(state, FEATURE_RULINGS);
-    bool needs_failover =
-        is_ruled && state->services[ret->service].suspect.open &&
-        ret->to != state->services[ret->service].active &&
-        (!errors_are_the_reason(state, ret->service) || errors_became_death(state, ret->service));
+    bool needs_failover = is_ruled && ret->to != state->services[ret->service].active &&
+                          misses_old_region(state, ret->service);
     bool lacks_dns = !dns_can_follow(facts, ret->service, ret->to);
     if (gate->result != GATE_PASS) {
         return;

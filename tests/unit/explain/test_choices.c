@@ -45,11 +45,28 @@ TEST(test_a_refusal_offers_the_command_that_was_refused, SHOWN) {
     expect_choices(unveto, "repeat the command with --reason, and with --skip for: vetoed");
 }
 
-TEST(test_a_switchover_out_of_a_dead_region_is_told_of_the_failover, SHOWN) {
+static void expect_switchover_to_pass(void) {
+    struct facts facts;
+    struct move_preview asked;
+    look(&facts, LEADER_PLACE);
+    assert_int_equal(preview_move(&facts, 0, EXECUTION_SWITCHOVER, WEST, 0, &asked), CORE_OK);
+    assert_int_equal(asked.failing, 0);
+}
+
+TEST(test_a_switchover_may_leave_a_dead_region, SHOWN) {
     let_east_die(0);
+    group.state->nodes[EAST].expired = true;
+    expect_switchover_to_pass();
+}
+
+TEST(test_a_switchover_whose_program_would_miss_the_old_region_is_told_of_the_failover, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    let_east_die(0);
+    expect_switchover_to_pass(); /* the region's node reports, so its store may answer too */
+    group.state->nodes[EAST].expired = true;
     refuse(EXECUTION_SWITCHOVER, WEST);
-    expect_choices("a switchover needs the old region: noctuactl failover nocturnal --to us-west-2 "
-                   "--reason \"...\"",
+    expect_choices("in a switchover, before_switch needs the old region: noctuactl failover "
+                   "nocturnal --to us-west-2 --reason \"...\"",
                    NULL);
 }
 
