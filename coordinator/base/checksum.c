@@ -15,8 +15,7 @@
 _Static_assert(TRAILER_BYTES == CHECKSUM_BYTES && JSON_HEAD_BYTES - 1 == CHECKSUM_JSON_BYTES,
                "the sizes in the header");
 
-/* Returns the FNV-1a hash of the bytes. A change of any single byte changes this hash. */
-static uint32_t hash_of(const char *bytes, size_t size_bytes) {
+uint32_t checksum_of(const char *bytes, size_t size_bytes) {
     uint32_t hash = UINT32_C(0x811c9dc5);
     for (size_t i = 0; i < size_bytes; i++) {
         hash = (hash ^ (uint8_t)bytes[i]) * UINT32_C(0x01000193);
@@ -27,7 +26,7 @@ static uint32_t hash_of(const char *bytes, size_t size_bytes) {
 static void make_trailer(const char *text, size_t size_bytes, char trailer[TRAILER_BYTES + 1]) {
     trailer[0] = '\0';
     (void)snprintf(trailer + 1, TRAILER_BYTES, TEXT_MARKER "%08" PRIx32 "\n",
-                   hash_of(text, size_bytes));
+                   checksum_of(text, size_bytes));
 }
 
 bool checksum_append(struct buffer *text) {
@@ -59,7 +58,7 @@ bool checksum_strip(const char *bytes, size_t *size_bytes) {
 
 static void make_json_head(const char *members, size_t size_bytes, char head[JSON_HEAD_BYTES + 1]) {
     (void)snprintf(head, JSON_HEAD_BYTES + 1, JSON_MARKER "%08" PRIx32 "\",",
-                   hash_of(members, size_bytes));
+                   checksum_of(members, size_bytes));
 }
 
 bool checksum_append_json(struct buffer *out, const char *object, size_t size_bytes) {

@@ -5,7 +5,8 @@
  * One unsigned change makes validating resolvers reject answers of a signed zone. So such a zone is
  * rehearsed only with evidence that its primary signs changes. A valid signature alone is none,
  * because a periodic job may have made it. The evidence is a valid signature on something that
- * Noctua has only just written: a new fence, or the previous leader's last rehearsal. */
+ * Noctua has only just written: a new fence. A leader that has the evidence marks its rehearsals,
+ * and so passes it on to the next leader. */
 #include "watch/rehearsal_watch.h"
 
 #include <assert.h>
@@ -17,6 +18,7 @@
 #include "arrival.h"
 #include "base/advice.h"
 #include "base/allocate.h"
+#include "base/checksum.h"
 #include "base/text.h"
 #include "core/pending.h"
 
@@ -42,6 +44,7 @@
 /* Two rehearsals at the default `inspect.every`. An older record shows that rehearsals had stopped,
  * perhaps because the record was unsigned until a job ran. */
 #define RECENT_RECORD_AGE_MAX_MS 600000
+#define EVIDENCE_SIZE sizeof "-signed-01234567"
 
 /* Whether an own zone's primary signs changes. */
 enum signing {
@@ -164,10 +167,20 @@ static bool is_recent(const struct rehearsed *it, uint64_t wall_ms, uint64_t age
     return wall_ms <= now_wall_ms && now_wall_ms - wall_ms <= age_max_ms;
 }
 
-/* Whether the rehearsal's record was written a short time ago, and already has a valid signature.
- * This carries the evidence from one leader to the next. */
-static bool is_recent_and_signed(const struct rehearsed *it, const struct driver_reading *reading) {
-    if (reading->zone.signature != SIGNATURE_VALID || !text_starts_with(reading->fence, MARK)) {
+/* Writes the word by which a rehearsal says that this primary was seen to sign a change. */
+static void format_evidence(const struct rehearsed *it, char word[EVIDENCE_SIZE]) {
+    (void)snprintf(word, EVIDENCE_SIZE, "-signed-%08" PRIx32,
+                   checksum_of(it->zone.server, strlen(it->zone.server)));
+}
+
+/* Whether a leader with evidence about this primary has written the rehearsal's record a short time
+ * ago, and the record has a valid signature. */
+static bool passes_evidence_on(const struct rehearsed *it, const struct driver_reading *reading) {
+    char evidence[EVIDENCE_SIZE];
+    format_evidence(it, evidence);
+    bool is_marked =
+        text_starts_with(reading->fence, MARK) && strstr(reading->fence, evidence) != NULL;
+    if (reading->zone.signature != SIGNATURE_VALID || !is_marked) {
         return false;
     }
     uint64_t written_wall_ms = strtoull(reading->fence + strlen(MARK), NULL, 10);
@@ -332,10 +345,15 @@ static void send_change(struct rehearsed *it, const struct driver_reading *readi
     const struct driver_target target = target_of(it, &it->record);
     it->is_deleting = it->is_leaving;
     if (!it->is_leaving) {
+        char evidence[EVIDENCE_SIZE] = "";
+        if (it->signing == SIGNING_SEEN) {
+            format_evidence(it, evidence);
+        }
         it->text[0] = '\0';
         /* Drivers read only values in a fence's form. The nanoseconds keep two views apart. */
-        (void)TEXT_APPEND(it->text, MARK "%" PRIu64 "-%" PRIu64 "/1.0/0",
-                          clock_wall_ms(it->watch->poller.options.clock), uv_hrtime() % 1000000);
+        (void)TEXT_APPEND(it->text, MARK "%" PRIu64 "-%" PRIu64 "%s/1.0/0",
+                          clock_wall_ms(it->watch->poller.options.clock), uv_hrtime() % 1000000,
+                          evidence);
     }
     const struct driver_change change = {.fence_before =
                                              reading->fence_present ? reading->fence : NULL,
@@ -365,7 +383,7 @@ static void on_record_read(void *context, const struct error *error,
     const struct rehearsed *other = error == NULL && reading->fence_present && !it->is_leaving
                                         ? find_other_writer(it, reading->fence)
                                         : NULL;
-    if (error == NULL && it->signing == SIGNING_UNKNOWN && is_recent_and_signed(it, reading)) {
+    if (error == NULL && it->signing == SIGNING_UNKNOWN && passes_evidence_on(it, reading)) {
         set_signing(it, SIGNING_SEEN);
     }
     if (error != NULL) {

@@ -280,6 +280,8 @@ def test_a_primary_that_signs_is_rehearsed_by_each_leader(scene):
     serial = copy.serial()
     group.apply_spec(group.ctl("spec", "get").stdout.replace(PRIMARY, THIRD))
     wait_for_row(group, "dns rehearsal", "pass", UNPROVEN)
+    elect_another(group)
+    wait_for_row(group, "dns rehearsal", "pass", UNPROVEN)
     assert copy.serial() == serial
 
 
@@ -298,18 +300,23 @@ def test_a_zone_that_a_job_signs_is_not_rehearsed(scene):
     primary = sign_by_job(scene, primary, lines)
     leaves_alone(primary)
 
-    # A new leader finds a rehearsal that was written an hour ago, or none.
-    an_hour_ago = f"{noctua.REHEARSAL}/{int(time.time() - 3600) * 1000}"
-    for found in ([re.sub(rf"{noctua.REHEARSAL}/\d+", an_hour_ago, line) for line in lines],
-                  [line for line in lines if not line.startswith(REHEARSAL)]):
+    # A new leader finds that rehearsal with the job's signature, or finds none.
+    for found in (lines, [line for line in lines if not line.startswith(REHEARSAL)]):
         primary = sign_by_job(scene, primary, found)
         elect_another(group)
         leaves_alone(primary)
 
     primary.kill()
-    primary_of(scene, lines, signed=True)
+    primary = primary_of(scene, lines, signed=True)
     group.adopt()
     wait_for_row(group, "dns rehearsal", "pass", "reached every name server within")
+
+    # The primary has lost its keys since a rehearsal an hour ago, which it signed.
+    an_hour_ago = f"{noctua.REHEARSAL}/{int(time.time() - 3600) * 1000}"
+    lines = [re.sub(rf"{noctua.REHEARSAL}/\d+", an_hour_ago, line) for line in transfer(primary)]
+    primary = sign_by_job(scene, primary, lines)
+    elect_another(group)
+    leaves_alone(primary)
 
 
 def test_only_a_dead_region_is_left_if_the_primary_cannot_sign(scene):

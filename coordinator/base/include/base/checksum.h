@@ -11,6 +11,9 @@
 #define CHECKSUM_BYTES 11      /* bytes that checksum_append adds */
 #define CHECKSUM_JSON_BYTES 22 /* bytes that checksum_append_json adds */
 
+/* Returns the FNV-1a hash of the bytes. A change of any single byte changes this hash. */
+uint32_t checksum_of(const char *bytes, size_t size_bytes);
+
 /* Appends a checksum to the text: a NUL, and a line of '#' and eight hexadecimal digits. The text
  * must contain neither a NUL nor a '#'. */
 bool checksum_append(struct buffer *text);
