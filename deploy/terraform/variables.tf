@@ -50,6 +50,11 @@ variable "home" {
   END
   type        = string
   default     = null
+
+  validation {
+    condition     = var.home == null || can(regex("^[a-z][a-z0-9-]{0,30}$", var.home))
+    error_message = "`home` must be one of the nodes' regions, such as us-east-1."
+  }
 }
 
 variable "discard" {
