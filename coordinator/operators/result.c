@@ -137,8 +137,9 @@ static void say_still_down(const struct facts *facts, uint32_t service, struct a
                       document_duration(for_ms, since));
 }
 
-/* A veto comes too late for a move that has begun, but a pause still holds its next step. */
-static bool is_too_soon_for_veto(const struct held_move *move) {
+/* Whether the move has begun, or begins before anybody can type a veto. A pause still holds its
+ * next step. */
+static bool comes_too_soon_for_veto(const struct held_move *move) {
     bool waits =
         move->end_ms != 0 || move->to == NONE_INDEX || move->needs_more || move->needs_window;
     return move->is_open || !waits;
@@ -168,7 +169,11 @@ static void say_released_moves(const struct facts *facts, uint32_t only, struct 
         if (!is_meant || !held_move_find(facts, s, &move) || move.end_ms == UINT64_MAX) {
             continue;
         }
-        needs_pause = needs_pause || is_too_soon_for_veto(&move);
+        if (move.is_open &&
+            (facts->state->services[s].execution.skipped_gates & GATE_BIT(GATE_PAUSED)) != 0) {
+            continue; /* no override has held this move, and none can stop it */
+        }
+        needs_pause = needs_pause || comes_too_soon_for_veto(&move);
         if (count++ == 0) {
             first = facts->state->services[s].name;
             say_released_move(facts, s, &move, answer);

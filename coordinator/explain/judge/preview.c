@@ -17,6 +17,7 @@
 #include "core/errors.h"
 #include "core/move.h"
 #include "explain/group.h"
+#include "explain/held_move.h"
 #include "explain/replica_set.h"
 #include "explain/dns.h"
 
@@ -204,30 +205,56 @@ static void close_ready_gate(struct move_preview *preview, uint64_t value) {
     preview->failing |= is_skipped ? 0 : GATE_BIT(GATE_TARGET_READY);
 }
 
-static bool runs_program_before_switch(const struct spec_service *spec) {
+/* Whether `before_switch` runs a program whose failure holds the move. */
+static bool needs_program_before_switch(const struct spec_service *spec) {
     uint32_t index = spec_find_runbook(spec, spec->before_switch);
     if (index == NONE_INDEX) {
         return false;
     }
     const struct spec_runbook *runbook = &spec->runbooks[index];
     for (uint32_t i = 0; i < runbook->step_count; i++) {
-        if (runbook->steps[i].kind == RUN_PROGRAM) {
+        if (runbook->steps[i].kind == RUN_PROGRAM &&
+            runbook->steps[i].on_failure != FAILURE_CONTINUE) {
             return true;
         }
     }
     return false;
 }
 
-/* Whether a switchover would wait in vain for the active region. Noctua's own steps need nothing
- * from a dead region. But a switchover tells the programs of `before_switch` to hand the old store
- * over, and to fail if they can't, which would keep the users in the dead region. While a node of
- * that region reports, only the application may be down, and the handover saves the last writes. */
-static bool misses_old_region(const struct state *state, uint32_t service) {
+static bool has_reporting_node(const struct state *state, uint32_t region) {
+    for (uint32_t n = 0; n < state->node_count; n++) {
+        if (!state->nodes[n].expired &&
+            text_equal(state->nodes[n].region, region_name(state, region))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool fails_over_by_itself(const struct facts *facts, uint32_t service) {
+    struct held_move move;
+    if (!held_move_find(facts, service, &move)) {
+        return false;
+    }
+    bool is_held = move.end_ms != 0 || move.needs_more || move.to == NONE_INDEX;
+    return !move.is_open && !is_held;
+}
+
+/* Whether a switchover would probably wait in vain for the active region, and so hold up a failover
+ * that comes anyway. A switchover tells the programs of `before_switch` to hand the old store over,
+ * and to fail if they can't. While a node of that region reports, only the application may be down,
+ * and the handover saves the last writes. If no failover comes by itself, the switchover may be a
+ * script's only answer to the outage, and its programs may not need the old region. */
+static bool holds_up_failover(const struct facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     bool is_suspected_dead = s->suspect.open && (!errors_are_the_reason(state, service) ||
                                                  errors_became_death(state, service));
-    return is_suspected_dead && region_is_silent(state, s->active) &&
-           runs_program_before_switch(&state->spec.services[service]);
+    if (!is_suspected_dead || has_reporting_node(state, s->active)) {
+        return false;
+    }
+    return needs_program_before_switch(&state->spec.services[service]) &&
+           fails_over_by_itself(facts, service);
 }
 
 /* Adds a switchover's own conditions to the gate `target_ready`. Only the leader reads the zones,
@@ -237,7 +264,7 @@ static void read_switchover_gate(const struct facts *facts, struct move_preview 
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
     bool is_ruled = state_has(state, FEATURE_RULINGS);
     bool needs_failover = is_ruled && ret->to != state->services[ret->service].active &&
-                          misses_old_region(state, ret->service);
+                          holds_up_failover(facts, ret->service);
     bool lacks_dns = !dns_can_follow(facts, ret->service, ret->to);
     if (gate->result != GATE_PASS) {
         return;

@@ -1,5 +1,5 @@
-"""A team's own monitor may answer an outage with `switchover`. tests/unit/explain/test_choices.c has the one case in
-which that is refused."""
+"""A team's own monitor may answer an outage with `switchover`. tests/unit/explain/test_choices.c says when a
+program in `before_switch` makes Noctua refuse that."""
 
 import mongod
 import noctua

@@ -54,6 +54,16 @@ def test_the_end_of_a_hold_says_which_move_follows_and_how_to_stop_it(bare_group
 
 
 @pytest.mark.slow
+def test_resume_offers_no_pause_against_a_move_that_skips_it(group, world):
+    group.ctl("pause", "nocturnal", "--reason", "INC-1")
+    fault = world.fault(kind="hang", operation="change", count=0)
+    group.ctl("switchover", "nocturnal", "--to", WEST, "--skip", "paused", "--reason", "INC-1", "--yes")
+    assert "noctuactl pause" not in group.ctl("resume", "nocturnal").stdout
+    world.remove_fault(fault)
+    group.wait_for_end()
+
+
+@pytest.mark.slow
 def test_an_outage_whose_beginning_no_node_saw_never_meets_its_rto(bare_group, world):
     group = serve(bare_group, extra="    objectives: {api: {rto: 1h}}\n")
     for node in group.nodes.values():

@@ -70,6 +70,37 @@ TEST(test_a_switchover_whose_program_would_miss_the_old_region_is_told_of_the_fa
                    NULL);
 }
 
+TEST(test_such_a_switchover_is_accepted_unless_a_failover_follows_by_itself, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    let_east_die(0);
+    group.state->nodes[EAST].expired = true;
+    group.state->spec.services[0].mode = MODE_OBSERVE;
+    expect_switchover_to_pass();
+}
+
+TEST(test_a_program_that_may_fail_holds_no_switchover, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    let_east_die(0);
+    group.state->nodes[EAST].expired = true;
+    struct spec_service *spec = &group.state->spec.services[0];
+    struct spec_runbook *runbook = &spec->runbooks[spec_find_runbook(spec, spec->before_switch)];
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        runbook->steps[i].on_failure = FAILURE_CONTINUE;
+    }
+    expect_switchover_to_pass();
+}
+
+TEST(test_a_dead_region_without_a_node_hands_nothing_over_either, SHOWN) {
+    struct facts facts;
+    struct move_preview asked;
+    open_with(WITH_RUNBOOK);
+    let_east_die(0);
+    (void)TEXT_COPY(group.state->nodes[EAST].region, "elsewhere");
+    look(&facts, LEADER_PLACE);
+    assert_int_equal(preview_move(&facts, 0, EXECUTION_SWITCHOVER, WEST, 0, &asked), CORE_OK);
+    assert_int_equal(asked.gates[GATE_TARGET_READY].value, GATE_TARGET_NEEDS_FAILOVER);
+}
+
 TEST(test_no_refusal_leads_into_a_dead_region, SHOWN) {
     pass(west_down, 10);
     refuse(EXECUTION_SWITCHOVER, WEST);

@@ -78,7 +78,7 @@
       "the destination is in maintenance", \
       "the next region is in maintenance", GATE_NO_REGION) \
     X(TARGET_READY, "target_ready", true, NONE, \
-      "the destination has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover with `switchover_needs_dns`, DNS can follow; for a switchover whose `before_switch` runs a program, the active region isn't down together with its nodes. It can't be skipped while a fence is newer", \
+      "the destination has a value for each record, room for one more service (`max_active`), and no fence that is newer than the group's history; for a switchover with `switchover_needs_dns`, DNS can follow; for a switchover whose `before_switch` needs a program, Noctua isn't about to fail over out of a region that is down together with its nodes. It can't be skipped while a fence is newer", \
       "the destination isn't ready", \
       "the next region is not ready", GATE_NO_REGION) \
     X(REPLICATION_LAG, "replication_lag", true, MS, \
@@ -153,7 +153,8 @@ _Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 #define GATE_TARGET_LACKS_DNS (UINT64_MAX - 1)
 
 /* The gate target_ready fails with this value for a switchover out of a region that is down
- * together with its nodes, if `before_switch` runs a program, which may need that region. */
+ * together with its nodes, if a program of `before_switch` may need that region, and an automatic
+ * failover follows. */
 #define GATE_TARGET_NEEDS_FAILOVER (UINT64_MAX - 2)
 /* The gate target_ready fails with this value for a person's move out of a region that serves, if a
  * zone's primary can't sign the changed records (DNSSEC). */
