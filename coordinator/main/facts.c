@@ -209,6 +209,7 @@ static void gather_facts(struct noctuad *node, const struct state *state, struct
     ret->term = status.term;
     ret->caught_up = status.caught_up;
     ret->is_damaged = status.is_damaged;
+    ret->is_told_removed = status.is_told_removed;
     node->was_caught_up = !status.is_damaged && (node->was_caught_up || status.caught_up);
     ret->was_caught_up = node->was_caught_up;
     ret->repeats_routes = restart_repeats_routes(node->publisher.restart);

@@ -95,7 +95,7 @@ enum error_code refusal_decode(const uint8_t *bytes, size_t size_bytes, struct r
         !text_is_utf8(refusal.reason, strlen(refusal.reason))) {
         return error_set(error, ERROR_PROTOCOL, "malformed REFUSED of %zu bytes", size_bytes);
     }
-    refusal.code = code <= PEERS_REFUSAL_OTHER ? (enum peers_refusal)code : PEERS_REFUSAL_OTHER;
+    refusal.code = code <= PEERS_REFUSAL_REMOVED ? (enum peers_refusal)code : PEERS_REFUSAL_OTHER;
     *ret_refusal = refusal;
     return ERROR_OK;
 }

@@ -212,6 +212,12 @@ static void answer_ready(struct operator_request *request, const struct facts *f
         }
     }
     enum core_error error = document_ready_move(facts, service, to, &preview);
+    if (error == CORE_NO_REGION && to == state->services[service].active) {
+        request_fail(request, outcome_exit_code(error), core_error_name(error),
+                     "%s is active in %s already: name another region, or leave --to out",
+                     state->services[service].name, query->to);
+        return;
+    }
     if (error != CORE_OK) {
         request_fail(request, outcome_exit_code(error), core_error_name(error),
                      "%s is not ready: %s", state->services[service].name, core_error_text(error));

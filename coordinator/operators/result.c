@@ -179,13 +179,17 @@ static void say_released_moves(const struct facts *facts, uint32_t only, struct 
             say_released_move(facts, s, &move, answer);
         }
     }
+    /* A move that only changes DNS takes less time than typing a command. */
+    const char *haste = !needs_pause ? ""
+                        : count == 1 ? ", unless it is over by then"
+                                     : ", unless they are over by then";
     if (count == 1) {
-        (void)TEXT_APPEND(answer->message, ". To stop it: %s",
+        (void)TEXT_APPEND(answer->message, ". To stop it%s: %s", haste,
                           needs_pause ? ADVICE(pause, first) : ADVICE(veto, first));
     } else if (count > 1) {
-        (void)TEXT_APPEND(answer->message,
-                          ". %" PRIu32 " services will move in all (%s). To stop them: %s", count,
-                          ADVICE(status), needs_pause ? ADVICE(pause_all) : ADVICE(veto_all));
+        (void)TEXT_APPEND(
+            answer->message, ". %" PRIu32 " services will move in all (%s). To stop them%s: %s",
+            count, ADVICE(status), haste, needs_pause ? ADVICE(pause_all) : ADVICE(veto_all));
     }
 }
 

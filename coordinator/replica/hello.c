@@ -164,7 +164,8 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
     if (refusal != PEERS_REFUSAL_NONE) {
         return refusal;
     }
-    if (hello->feature_level < replica->state->feature_level) {
+    bool is_removed = replica_hello_is_of_removed(replica, hello);
+    if (!is_removed && hello->feature_level < replica->state->feature_level) {
         (void)error_set(reason, ERROR_REFUSED,
                         "the group is at feature level %" PRIu32 ", and the version of node %s "
                         "(%.32s) supports %" PRIu32 ": install a newer one there",
@@ -203,13 +204,13 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
         return PEERS_REFUSAL_LOG_BEHIND;
     }
     /* This refusal isn't final, because it may also hit a member that was added a moment ago. */
-    if (replica_hello_is_of_removed(replica, hello)) {
+    if (is_removed) {
         (void)error_set(reason, ERROR_REFUSED,
                         "node %s was removed from the group: stop it, revoke its certificate, and "
                         "delete it from `peers`. To use that machine again, wipe it and give it a "
                         "new name",
                         hello->node);
-        return PEERS_REFUSAL_OTHER;
+        return PEERS_REFUSAL_REMOVED;
     }
     return PEERS_REFUSAL_NONE;
 }
@@ -225,8 +226,11 @@ static bool is_deposed(struct replica *replica, uint64_t id) {
 void replica_on_refused(uint64_t id, enum peers_refusal refusal, const char *reason,
                         void *context) {
     struct replica *replica = context;
-    const struct peer *peer = replica_find_peer(replica, id);
+    struct peer *peer = replica_find_peer(replica, id);
     const char *name = peer != NULL ? peer->config.name : "?";
+    if (peer != NULL) {
+        peer->says_we_were_removed = refusal == PEERS_REFUSAL_REMOVED;
+    }
     bool log_behind = refusal == PEERS_REFUSAL_LOG_BEHIND && !is_deposed(replica, id);
     /* A refusal for the version is final whichever peer sends it, because the group's feature
      * level is committed. */

@@ -245,6 +245,7 @@ void replica_on_link(uint64_t id, bool up, const struct peer_hello *hello, void 
     if (up) {
         peer->feature_level = hello->feature_level;
         peer->incarnation = hello->incarnation;
+        peer->says_we_were_removed = false;
         peer->shown_log_index = replica_shown_log_index(replica, hello);
         peer->takes_audits =
             level_has(hello->feature_level, FEATURE_AUDITS) && replica_knows_audits(replica);

@@ -210,9 +210,10 @@ struct peer {
     uint64_t shown_log_index;
     /* The boot number under which the peer showed a lower term than before, or 0. */
     uint64_t refused_boot;
-    bool went_back;        /* it was refused for lost data, and hasn't been accepted since */
-    bool takes_notes;      /* both versions know PEERS_MESSAGE_NOTE */
-    struct wire_note told; /* the last note sent to it over the present link */
+    bool says_we_were_removed; /* in its last refusal, and no link has come up since */
+    bool went_back;            /* it was refused for lost data, and hasn't been accepted since */
+    bool takes_notes;          /* both versions know PEERS_MESSAGE_NOTE */
+    struct wire_note told;     /* the last note sent to it over the present link */
 
     /* What the leader knows of the peer's state (audit.c, repair.c). */
     bool takes_audits; /* both versions know PEERS_MESSAGE_AUDIT; false for this node itself */

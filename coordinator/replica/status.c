@@ -55,6 +55,7 @@ static void read_peers(struct replica *replica, struct replica_status *status) {
         if (replica->stop != STOP_CLOSING && replica->transport->link_error != NULL) {
             peer->link_error = replica->transport->link_error(replica->transport, peer->id);
         }
+        status->is_told_removed = status->is_told_removed || replica->peers[i].says_we_were_removed;
         peer->member = replica_member_of(replica, peer->id);
         if (status->role == REPLICA_LEADER &&
             raft_match_index(&replica->raft, peer->id, &match_index) == 0) {

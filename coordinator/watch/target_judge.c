@@ -42,8 +42,8 @@ static bool judge_fence(const struct state *state, const struct service *service
     bool is_of_newer_group = ours && fence.incarnation > incarnation;
     if (is_of_newer_group && !state_has(state, FEATURE_SUCCESSORS)) {
         (void)snprintf(finding->words, sizeof finding->words,
-                       "the fence is %.150s, not this service's but a newer group's. If that group "
-                       "is gone, delete the fence first",
+                       "the fence is %.130s, not this service's but a newer group's. If that group "
+                       "is gone, delete this fence by hand, and then",
                        reading->fence);
         finding->facts.remedy = TARGET_REMEDY_ADOPT;
         return false;

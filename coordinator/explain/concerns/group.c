@@ -76,6 +76,14 @@ bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern
         concern->since_wall_ms = facts->wall_ms > age_ms ? facts->wall_ms - age_ms : 0;
         concern_say(concern->text, "for %s", DURATION_OF(age_ms));
     }
+    if (facts->is_told_removed) {
+        concern_say(concern->sentence,
+                    "%s was removed from the group, so it knows nothing of the present. Stop this "
+                    "node, and ask the other nodes instead",
+                    facts->node);
+        concern_say(concern->text, ": %s", concern->sentence);
+        return true;
+    }
     concern_say(concern->text,
                 ": %s sees %" PRIu32 " of %" PRIu32 " nodes. Nothing moves by itself, "
                 "%s",

@@ -253,7 +253,7 @@ const struct facts *open_facts_init(struct open_facts *open, const struct facts 
     COPY(last_log_index); COPY(dropped_line_count); COPY(group_alarms); COPY(service_alarms);
     COPY(alarms_told); COPY(page_after); COPY(is_paged); COPY(paged_context); COPY(leases);
     COPY(primaries); COPY(waiting); COPY(probes); COPY(probe_count);
-    COPY(missing_peers); COPY(refused_links); COPY(is_damaged);
+    COPY(missing_peers); COPY(refused_links); COPY(is_damaged); COPY(is_told_removed);
 #undef COPY
     /* NOLINTEND(bugprone-sizeof-expression) */
     /* clang-format on */

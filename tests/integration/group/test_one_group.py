@@ -276,6 +276,8 @@ def test_the_feature_level_waits_while_it_would_give_a_service_up(tmp_path, worl
         world.remove_fault(fault)
         wait_until(lambda: "a newer group has written a fence of nocturnal" in warnings(), 30, "the fence is read")
         assert group.ask("version")["feature_level"] == 4 and epoch_in(real, EAST) == 1
+        refused = group.ctl("adopt", "nocturnal", "--yes", check=False)
+        assert refused.returncode == 3 and "#an-upgrade-that-waits" in refused.stderr, refused
 
         world.edit({"delete": {"Name": f"_noctua-nocturnal.{noctua.DOMAIN}.", "Type": "TXT"}})
         group.wait_for_level()

@@ -56,6 +56,8 @@ def test_a_removed_node_loses_its_links_and_its_name(bare_group):
             wait_until(lambda n=node: any("was removed" in line["why"] for line in n.logged("peer_refused", peer="n1")),
                        20, f"{node.name} refuses n1")
         assert_no_command_passes(group, retired)
+        wait_until(lambda: "was removed from the group" in retired.status()["summary"], 30, "n1 says why it is alone")
+        assert "Start the silent nodes" not in retired.status()["summary"]
         welcomes = count_welcomes(group)
         restart_members(group)
 

@@ -35,7 +35,7 @@ def test_a_veto_is_pasted_and_ended_on_a_terminal(bare_group, world):
     noctua.wait_until(lambda: "at once" in str(group.ask("status")["held_moves"]), 20, "only the veto holds the move")
     status, said = on_terminal(group, "unveto", "nocturnal", types="no")  # a question would get this answer
     assert status == 0 and "Type" not in said, said
-    assert f"to {WEST}" in said and "To stop it: noctuactl pause nocturnal" in " ".join(said.split())
+    assert f"to {WEST}" in said and "unless it is over by then: noctuactl pause nocturnal" in " ".join(said.split())
     group.wait_for_active(WEST)
 
 

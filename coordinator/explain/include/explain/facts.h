@@ -311,6 +311,7 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     bool was_caught_up;
     /* True while this node's own state is damaged. `was_caught_up` is then false again. */
     bool is_damaged;
+    bool is_told_removed; /* a peer refuses this node because it was removed from the group */
     /* When this node was last in contact with a quorum, on CLOCK_BOOTTIME. For a follower, any
      * contact with the leader is enough. It is 0 if there was no such contact since the start. */
     uint64_t quorum_contact_ms;

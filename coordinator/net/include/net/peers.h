@@ -67,7 +67,8 @@ struct peer_hello {
     X(STORAGE, 6, "its data directory is not the one known under its id")                          \
     X(LOG_BEHIND, 7, "its log is shorter than what it had acknowledged")                           \
     X(VERSION, 8, "its version can't work in this group")                                          \
-    X(OTHER, 9, "refused")
+    X(OTHER, 9, "refused")                                                                         \
+    X(REMOVED, 10, "it was removed from the group")
 
 enum peers_refusal {
 #define X(name, number, text) PEERS_REFUSAL_##name = (number),

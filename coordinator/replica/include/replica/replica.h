@@ -228,6 +228,7 @@ struct replica_status {
     bool caught_up;  /* a leader is known, and everything that it told us to be committed is applied
                       */
     bool is_damaged; /* the state must not be used; it is empty or wrong */
+    bool is_told_removed; /* a peer refuses this node because it was removed from the group */
     uint64_t id, term, leader_id; /* leader_id 0: not known */
     uint64_t boot;
     uint8_t storage[16];
