@@ -6,9 +6,9 @@ FAULTS = ["worse-than-nothing", "stranded", "sent-to-worse", "needless-pause", "
           "restless", "two-stores", SERVES_LESS]
 
 
-def clause(what, old, new, features=None, file="rule.c", options=()):
+def clause(what, old, new, features=None, file="rule/rule.c", options=()):
     """`what` says how the rule behaves without the clause."""
-    return Mutant(what, FAULTS, [(f"{CORE}verdict/{file}", old, new)],
+    return Mutant(what, FAULTS, [(f"{CORE}{file}", old, new)],
                   options=("--nights", *options, *(("--with", features) if features else ())))
 
 
@@ -88,7 +88,7 @@ RULE_MUTANTS = {
         "a move waits for ever for a destination whose database stays read-only",
         "return stays_read_only(r) ?",
         "return stays_read_only(r) && false ?",
-        features="databases", file="situation.c",
+        features="databases", file="verdict/situation.c",
     ),
     "rank-ignores-copies": clause(
         "a region whose copies didn't come ranks like any other",
@@ -143,7 +143,7 @@ RULE_MUTANTS = {
         "a move is redirected from home, although the dead latch has sent the users there",
         "falls_back && standing_of(",
         "false && standing_of(",
-        file="situation.c",
+        file="verdict/situation.c",
     ),
     "dying-cold-standby-tried-for-ever": clause(
         "a cold standby that answers for a moment stays the last resort after two fruitless cut-overs",
@@ -300,7 +300,7 @@ RULE_MUTANTS = {
         "a failover whose runbook is broken is undone and begun again without end",
         "#define PROMOTION_TRIES 3",
         "#define PROMOTION_TRIES 300",
-        file="situation.c",
+        file="verdict/situation.c",
         features="databases",
     ),
     "asks-for-ever": clause(

@@ -1,7 +1,7 @@
 /* The rule for moves: where should a service be now, and how far may its move go? The leader
  * evaluates the rule in every round. See "Where a service should be" in docs/internals/protocol.md.
  *
- * verdict/situation.c gathers the facts into a struct situation, and verdict/rule.c judges them
+ * verdict/situation.c gathers the facts into a struct situation, and rule/rule.c judges them
  * without looking at anything else. The *users' region* is the region to which Noctua last sent the
  * users. */
 #ifndef CORE_RULE_H
