@@ -1,5 +1,5 @@
 /* Gathers what the rule for moves needs to know (core/rule.h), from committed state and from the
- * leader's readings. This file only collects the facts; rule.c draws the conclusions. */
+ * leader's readings. This file only collects the facts; core/rule/ draws the conclusions. */
 #include <assert.h>
 #include <string.h>
 
@@ -162,7 +162,7 @@ static enum reason find_database_lack(const struct reading *r, uint32_t region,
 }
 
 /* Returns the reason for the first gate that rules the region out as a destination, or REASON_NONE.
- * The region's health isn't tested here; rule.c judges that. */
+ * The region's health isn't tested here; the rule judges that. */
 static enum reason find_failing_gate(const struct reading *r, uint32_t region,
                                      bool is_destination) {
     if (under_maintenance(r->state, r->service, region)) {

@@ -87,8 +87,14 @@ foreach name : [
   )
 endforeach
 
-# docs/internals/state-machines.md, from the tables: "make diagrams" writes it, the test compares.
-diagrams = executable('diagrams', 'diagrams.c', dependencies: core_dep)
-state_machines_page = meson.project_source_root() / 'docs/internals/state-machines.md'
-run_target('diagrams', command: [diagrams, '--write', state_machines_page])
-test('core_diagrams', diagrams, args: ['--check', state_machines_page], suite: 'unit')
+# The generated pages of docs/internals: "make diagrams" writes them, and the test compares.
+diagrams = executable(
+  'diagrams',
+  'diagrams.c',
+  'rule_page.c',
+  include_directories: include_directories('../../../coordinator/core'),
+  dependencies: core_dep,
+)
+internals_folder = meson.project_source_root() / 'docs/internals'
+run_target('diagrams', command: [diagrams, '--write', internals_folder])
+test('core_diagrams', diagrams, args: ['--check', internals_folder], suite: 'unit')

@@ -1,9 +1,9 @@
 /* The rule for moves: where should a service be now, and how far may its move go? The leader
  * evaluates the rule in every round. See "Where a service should be" in docs/internals/protocol.md.
  *
- * verdict/situation.c gathers the facts into a struct situation, and rule/rule.c judges them
- * without looking at anything else. The *users' region* is the region to which Noctua last sent the
- * users. */
+ * verdict/situation.c gathers the facts into a struct situation, and the files in rule/ judge them
+ * without looking at anything else; start with rule/rule.c. The *users' region* is the region to
+ * which Noctua last sent the users. */
 #ifndef CORE_RULE_H
 #define CORE_RULE_H
 
@@ -122,7 +122,8 @@ struct situation {
     /* The move was decided because the users' region is dead, and no ruling has judged it yet. */
     bool is_confirmed_dead;
     /* A move may have promoted a database elsewhere, and the region to which users are sent has no
-     * MongoDB member or watched database that is fit to become primary again. */
+     * MongoDB member or watched database that is fit to become primary again. The region is then
+     * deprived, too. */
     bool cannot_return;
     /* The service has neither a lease nor `before_switch`, so a region can serve its users with a
      * MongoDB primary in another region. */
