@@ -6,13 +6,15 @@
 
 static const struct {
     const char *word, *text, *past;
+    enum reason_kind kind;
     enum gate gate;
 } reasons[REASON_COUNT + 1] = {
-#define X(number, NAME, word, gate, text, past) [number] = {word, text, past, GATE_##gate},
+#define X(number, NAME, word, kind, gate, text, past)                                              \
+    [number] = {word, text, past, REASON_KIND_##kind, GATE_##gate},
 #include "core/reasons.def"
 #undef X
     [REASON_COUNT] = {"other", "is held back for a reason that only the leader's version knows",
-                      NULL, GATE_COUNT},
+                      NULL, REASON_KIND_WAIT, GATE_COUNT},
 };
 
 static uint32_t known(uint32_t reason) {
@@ -34,6 +36,14 @@ const char *reason_past_text(uint32_t reason) {
 
 enum gate reason_gate(uint32_t reason) {
     return reasons[known(reason)].gate;
+}
+
+enum reason_kind reason_kind(uint32_t reason) {
+    return reasons[known(reason)].kind;
+}
+
+bool reason_needs_own_text(uint32_t reason) {
+    return reason_kind(reason) == REASON_KIND_RULE || reason_kind(reason) == REASON_KIND_WAIT;
 }
 
 static bool notes_are_equal(const struct region_notes *a, const struct region_notes *b) {

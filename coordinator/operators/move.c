@@ -98,7 +98,7 @@ static void say_no_target(const struct facts *facts, uint32_t service, struct an
     for (uint32_t r = 0; r < spec->region_count; r++) {
         if (why_not[r] != GATE_COUNT) {
             uint32_t lack = s->ruling.regions[r].lack;
-            bool is_ruled = s->suspect.open && lack >= REASON_NO_DNS;
+            bool is_ruled = s->suspect.open && reason_needs_own_text(lack);
             (void)TEXT_APPEND(answer->message, "%s%s %s%s", before, spec->regions[r].name,
                               is_ruled ? "" : "fails ",
                               is_ruled ? reason_text(lack) : gate_word(why_not[r]));

@@ -127,8 +127,9 @@ uint32_t find_waived(const struct judging *j) {
         return j->is->last->waived;
     }
     uint32_t waived = find_lacks(j, move->to) & shown;
-    for (unsigned reason = REASON_MAINTENANCE; reason <= REASON_LAG; reason++) {
-        if ((move->skipped_gates & GATE_BIT(reason_gate(reason))) != 0) {
+    for (unsigned reason = 0; reason < REASON_COUNT; reason++) {
+        bool is_of_gate = reason_kind(reason) == REASON_KIND_GATE;
+        if (is_of_gate && (move->skipped_gates & GATE_BIT(reason_gate(reason))) != 0) {
             waived |= REASON_BIT(reason);
         }
     }

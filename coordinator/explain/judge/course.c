@@ -557,7 +557,8 @@ static void describe_step(const struct course_context *context, const struct ste
 static void describe_wait(const struct course_context *context) {
     const struct run *run = state_find_before_switch(context->state, context->service);
     const struct step *step = find_working_step(context);
-    bool is_unfit = context->reason != REASON_NONE && context->reason < REASON_COPIES;
+    bool is_unfit =
+        context->reason != REASON_NONE && reason_kind(context->reason) != REASON_KIND_WAIT;
     bool differs = context->ruling != NULL && context->ruling->to != context->execution->to;
     /* A run that asks a person is the cause of the ruling, and has the command that helps. */
     bool asks = run != NULL && run_waits_for_person(run) && context->reason == REASON_FAILED;

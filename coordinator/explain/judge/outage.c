@@ -363,7 +363,7 @@ static void say_no_destination(struct reasons *reasons) {
         struct outage standby;
         gather_opinions(reasons->facts, service, r, &standby);
         uint32_t lack = ruling->regions[r].lack;
-        if (lack >= REASON_NO_DNS || lack == REASON_NOT_STARTED) {
+        if (reason_needs_own_text(lack) || lack == REASON_NOT_STARTED) {
             concern_say(next_reason(reasons), "%s %s", name, reason_text(lack));
             lacks_dns = lacks_dns || lack == REASON_NO_DNS;
         } else if (why_not[r] == GATE_TARGET_HEALTHY && looks_down(&standby)) {

@@ -31,6 +31,18 @@ enum reason {
     REASON_COUNT
 };
 
+enum reason_kind {
+    REASON_KIND_NONE,
+    /* The region fails the reason's gate. A person who skips that gate accepts the reason. */
+    REASON_KIND_GATE,
+    /* The region isn't known to be up, which the gate `target_healthy` says too. */
+    REASON_KIND_HEALTH,
+    /* The rule has an objection of its own, which no gate's name would explain to people. */
+    REASON_KIND_RULE,
+    /* The reason is no objection: the move keeps its destination, and waits for something. */
+    REASON_KIND_WAIT
+};
+
 #define REASON_BIT(reason) (UINT32_C(1) << (reason))
 _Static_assert(REASON_COUNT <= 32, "reasons are bits of a uint32_t");
 
@@ -122,5 +134,9 @@ const char *reason_past_text(uint32_t reason);
 /* Returns the gate that is shown as failing if a region is ruled out for this reason, or GATE_COUNT
  * if there is none. */
 enum gate reason_gate(uint32_t reason);
+/* An unknown reason counts as REASON_KIND_WAIT. */
+enum reason_kind reason_kind(uint32_t reason);
+/* Whether people must be told the reason's own text, because its gate wouldn't explain it. */
+bool reason_needs_own_text(uint32_t reason);
 
 #endif
