@@ -264,6 +264,7 @@ void view_service(const json_t *document, FILE *out) {
         print_capacity(json_object_get(document, "capacity"), out);
     }
     view_backups(document, out);
+    view_rule_rows(document, "", "holds", out);
     view_list(json_object_get(document, "choices"), "Choices:\n  ", out);
     view_execution(json_object_get(document, "execution"), true, out);
 }

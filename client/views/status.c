@@ -71,6 +71,37 @@ static void print_concerns(const json_t *concerns, FILE *out) {
     }
 }
 
+/* Counts the services from position `first` to before `end` that the same rows hold as `service`.
+ */
+static size_t count_held_alike(const json_t *services, const json_t *service, size_t first,
+                               size_t end) {
+    size_t count = 0;
+    for (size_t i = first; i < end; i++) {
+        count += json_equal(json_object_get(json_array_get(services, i), "rule_rows"),
+                            json_object_get(service, "rule_rows"));
+    }
+    return count;
+}
+
+/* In a regional outage, the same rows may hold many services, so each line stands for all of them.
+ */
+static void print_rule_rows(const json_t *services, FILE *out) {
+    for (size_t i = 0; i < json_array_size(services); i++) {
+        const json_t *service = json_array_get(services, i);
+        if (count_held_alike(services, service, 0, i) > 0) {
+            continue;
+        }
+        char head[CELL_SIZE] = "";
+        size_t others = count_held_alike(services, service, i + 1, json_array_size(services));
+        if (others == 0) {
+            (void)TEXT_APPEND(head, "%s: ", field_text(service, "name"));
+        } else {
+            (void)TEXT_APPEND(head, "%s and %zu more: ", field_text(service, "name"), others);
+        }
+        view_rule_rows(service, head, "holds", out);
+    }
+}
+
 /* "users served in ~53s + copies", or why the service would stay. The key `served` is missing if
  * the node runs an older version. During a move, the summary has the time. */
 static const char *as_outlook(struct cell *cell) {
@@ -138,6 +169,7 @@ void view_status(const json_t *document, FILE *out) {
     (void)fputc('\n', out);
     view_line(document, "caches", out);
     print_concerns(json_object_get(document, "concerns"), out);
+    print_rule_rows(json_object_get(document, "services"), out);
     table_show(table_of(service_columns, document, "services"), out);
     if (field_u64(nodes, "seen") < field_u64(nodes, "total") &&
         rows_count(json_object_get(document, "concerns"), "word", "too few observers") == 0) {

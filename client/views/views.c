@@ -89,6 +89,16 @@ const char *view_result(const json_t *move) {
     return ending[0] != '\0' ? ending : field_text(move, "result");
 }
 
+void view_rule_rows(const json_t *document, const char *head, const char *verb, FILE *out) {
+    const json_t *rows = json_object_get(document, "rule_rows");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        const json_t *row = json_array_get(rows, i);
+        const char *region = field_text(row, "region");
+        (void)fprintf(out, "%sRule %s %s%s%s: %s\n", head, field_text(row, "row"), verb,
+                      region[0] == '\0' ? "" : " for ", region, field_text(row, "text"));
+    }
+}
+
 void view_execution(const json_t *execution, bool has_concerns, FILE *out) {
     if (!json_is_object(execution)) {
         return;
@@ -183,6 +193,7 @@ static void print_explanation(const json_t *document, bool with_gates, FILE *out
     if (outage[0] != '\0') {
         (void)fprintf(out, "%s%s\n", outage, outage[strlen(outage) - 1] == '?' ? "" : ".");
     }
+    view_rule_rows(document, "", "holds", out);
     if (with_gates) {
         table_show(table_of_gates(document), out);
     } else {
@@ -326,11 +337,18 @@ const char *view_activity(const char *kind) {
 void view_event(const json_t *event, FILE *out) {
     bool timed = !field_is_null(event, "took_ms");
     const char *activity = view_activity(field_text(event, "operation"));
-    (void)fprintf(out, "%.12s  %-12s %s%s%s%s%s\n", time_of_day(field_text(event, "at")),
+    (void)fprintf(out, "%.12s  %-12s %s%s%s%s%s", time_of_day(field_text(event, "at")),
                   activity != NULL ? activity : field_text(event, "kind"),
                   field_text(event, "service"), field_text(event, "service")[0] == '\0' ? "" : "  ",
                   field_text(event, "text"), timed ? "  " : "",
                   timed ? DURATION_TEXT(event, "took_ms") : "");
+    /* An event stays one line, so it gets only the rows' names. */
+    const json_t *rows = json_object_get(event, "rule_rows");
+    for (size_t i = 0; i < json_array_size(rows); i++) {
+        (void)fprintf(out, "%s%s", i == 0 ? "; rule " : ", ",
+                      field_text(json_array_get(rows, i), "row"));
+    }
+    (void)fputc('\n', out);
 }
 
 /* A row of the history that moved nothing has no epoch. */
@@ -368,6 +386,10 @@ void view_history(const json_t *document, FILE *out) {
 
 void view_history_of_move(const json_t *document, FILE *out) {
     view_history(document, out);
+    const json_t *moves = json_object_get(document, "moves");
+    for (size_t i = 0; i < json_array_size(moves); i++) {
+        view_rule_rows(json_array_get(moves, i), "", "held", out);
+    }
     const json_t *events = json_object_get(document, "events");
     for (size_t i = 0; i < json_array_size(events); i++) {
         view_event(json_array_get(events, i), out);

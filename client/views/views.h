@@ -68,6 +68,9 @@ void view_line(const json_t *document, const char *key, FILE *out);
 /* The texts of an array, one on each line. `head` stands before the first; the others are indented.
  */
 void view_list(const json_t *array, const char *head, FILE *out);
+/* A line for each row of the rule in document["rule_rows"], after `head`. `verb` is "holds" or
+ * "held". */
+void view_rule_rows(const json_t *document, const char *head, const char *verb, FILE *out);
 /* The share of failed probes in each region of document["errors"]. */
 void view_errors(const json_t *document, FILE *out);
 /* An open or ended move with its steps. With has_concerns, the service's concerns were printed

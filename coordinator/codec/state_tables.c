@@ -217,6 +217,7 @@ static DEFINE_TABLE(region_notes_table, struct region_notes, region_notes,
     ROW_TIME(struct region_notes, excused_ms),
     ROW_BOOL(struct region_notes, was_dead),
     ROW_TIME(struct region_notes, doubted_ms),
+    ROW_ANY(struct region_notes, lack_row),
 );
 
 DEFINE_TABLE(ruling_table, struct ruling, ruling,
@@ -238,6 +239,7 @@ DEFINE_TABLE(ruling_table, struct ruling, ruling,
     ROW_BOOL(struct ruling, has_come_back),
     ROW_TIME(struct ruling, retry_ms),
     ROW_TIME(struct ruling, certain_ms),
+    ROW_ANY(struct ruling, row),
 );
 
 DEFINE_TABLE(service_table, struct service, service,
@@ -318,6 +320,7 @@ DEFINE_TABLE(event_table, struct event, event,
     ROW_NAME_OR_NONE(struct event, to),      ROW_NAME_OR_NONE(struct event, subject),
     ROW_INDEX(struct event, epoch),          ROW_ANY(struct event, value),
     ROW_TEXT(struct event, actor),           ROW_TEXT(struct event, detail),
+    ROW_ANY(struct event, lack_rows),
 );
 
 static DEFINE_TABLE(move_table, struct move, move_row,
@@ -341,6 +344,7 @@ static DEFINE_TABLE(move_table, struct move, move_row,
     ROW_BOOL(struct move, wrote_alone),
     ROW_ENUM(struct move, ending, MOVE_ENDING_COUNT),
     ROW_ANY(struct move, cause),
+    ROW_ANY(struct move, cause_row),
 );
 
 static DEFINE_TABLE(spec_revision_table, struct spec_revision, spec_revision,

@@ -55,6 +55,7 @@ core_sources = files(
   'rule/candidates.c',
   'rule/notes.c',
   'rule/regions.c',
+  'rule/row_words.c',
   'rule/rule.c',
   'rule/turn.c',
   'verdict/errors.c',

@@ -185,8 +185,9 @@ void execution_give_way(struct apply *a, uint32_t service, enum move_ending endi
         struct move *move = &a->state->moves[(a->state->move_count - 1) % MOVE_MAX];
         const struct ruling *ruling = &a->state->services[service].ruling;
         move->ending = ending;
-        move->cause =
-            ending >= ENDING_ENDED && ruling->epoch == execution->epoch ? ruling->reason : 0;
+        bool is_ruled = ending >= ENDING_ENDED && ruling->epoch == execution->epoch;
+        move->cause = is_ruled ? ruling->reason : 0;
+        move->cause_row = is_ruled ? ruling->row : 0;
     }
 }
 

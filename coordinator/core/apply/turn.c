@@ -11,10 +11,22 @@
 #include "plan_rules.h"
 #include "words.h"
 
+static bool names_a_row(const struct ruling *ruling) {
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        if (ruling->regions[r].lack_row != 0) {
+            return true;
+        }
+    }
+    return ruling->row != 0;
+}
+
 enum core_error apply_ruling(struct apply *a) {
     const struct command_ruling *c = &a->command->ruling;
     struct state *state = a->state;
     if (!state_has(state, FEATURE_RULINGS)) {
+        return CORE_NOT_SUPPORTED;
+    }
+    if (!state_has(state, FEATURE_RULE_ROWS) && names_a_row(&c->ruling)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->service >= state->spec.service_count) {
@@ -109,7 +121,9 @@ static void note_undo_of_lapsed(struct state *state, const struct service *s) {
         struct move *move = &state->moves[(state->move_count - i) % MOVE_MAX];
         if (move->epoch == s->execution.epoch && text_equal(move->service, s->name)) {
             move->ending = ENDING_UNDONE;
-            move->cause = s->ruling.epoch == move->epoch ? s->ruling.reason : 0;
+            bool is_ruled = s->ruling.epoch == move->epoch;
+            move->cause = is_ruled ? s->ruling.reason : 0;
+            move->cause_row = is_ruled ? s->ruling.row : 0;
             return;
         }
     }

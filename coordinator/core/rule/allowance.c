@@ -103,11 +103,6 @@ static bool awaits_copies(const struct judging *j, uint32_t r) {
 
 /* --- the table --- */
 
-enum allowance_row {
-#define ALLOWANCE(name, ...) ROW_##name,
-#include "rows.def"
-};
-
 struct permit find_permit(const struct judging *j, const struct choice *choice) {
     const struct situation *is = j->is;
     const struct move_facts *move = &is->move;
@@ -115,11 +110,10 @@ struct permit find_permit(const struct judging *j, const struct choice *choice) 
     const struct region_facts *region = &is->regions[r];
     const struct {
         bool holds;
-        enum allowance allowance;
-        enum reason reason;
+        struct permit permit;
     } rows[] = {
-#define ALLOWANCE(name, serving, condition, allowance, reason, sentence)                           \
-    {applies(j, serving) && (condition), ALLOW_##allowance, reason},
+#define ALLOWANCE(number, name, serving, condition, allowance, reason, sentence)                   \
+    {applies(j, serving) && (condition), {ALLOW_##allowance, reason, ROW_##name}},
 #include "rows.def"
     };
     size_t i = 0;
@@ -127,5 +121,5 @@ struct permit find_permit(const struct judging *j, const struct choice *choice) 
         i++;
         assert(i < sizeof rows / sizeof rows[0]); /* the last row always holds */
     }
-    return (struct permit){rows[i].allowance, rows[i].reason, .repeats = i == ROW_repeat};
+    return rows[i].permit;
 }

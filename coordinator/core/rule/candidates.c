@@ -26,6 +26,7 @@ struct motive {
     bool holds;
     enum { STAY, LEAVE } decision;
     enum reason reason;
+    enum row row;
 };
 
 /* Returns the first row of MOTIVE that holds. */
@@ -33,8 +34,8 @@ static struct motive find_motive(const struct judging *j) {
     const struct situation *is = j->is;
     const struct move_facts *move = &is->move;
     const struct motive rows[] = {
-#define MOTIVE(name, serving, condition, decision, reason, sentence)                               \
-    {applies(j, serving) && (condition), decision, reason},
+#define MOTIVE(number, name, serving, condition, decision, reason, sentence)                       \
+    {applies(j, serving) && (condition), decision, reason, ROW_##name},
 #include "rows.def"
     };
     size_t i = 0;
@@ -96,25 +97,35 @@ static bool is_ready_now(const struct judging *j, uint32_t r) {
     return is_steady_or_accepted(j, r) && has_copies(j, r);
 }
 
-uint32_t find_lacks(const struct judging *j, uint32_t r) {
+/* Fills `ret_rows`, which is indexed by reason, with the first row of LACK that holds and gives
+ * that reason. Returns the reasons as find_lacks does. */
+static uint32_t find_lack_rows(const struct judging *j, uint32_t r,
+                               enum row ret_rows[REASON_COUNT]) {
     const struct situation *is = j->is;
     const struct move_facts *move = &is->move;
     const struct region_facts *region = &is->regions[r];
     const struct {
         bool holds;
         enum reason reason;
+        enum row row;
     } rows[] = {
-#define LACK(name, serving, condition, reason, sentence)                                           \
-    {applies(j, serving) && (condition), reason},
+#define LACK(number, name, serving, condition, reason, sentence)                                   \
+    {applies(j, serving) && (condition), reason, ROW_##name},
 #include "rows.def"
     };
     uint32_t lacks = 0;
     for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-        if (rows[i].holds) {
+        if (rows[i].holds && (lacks & REASON_BIT(rows[i].reason)) == 0) {
             lacks |= REASON_BIT(rows[i].reason);
+            ret_rows[rows[i].reason] = rows[i].row;
         }
     }
     return lacks;
+}
+
+uint32_t find_lacks(const struct judging *j, uint32_t r) {
+    enum row rows[REASON_COUNT];
+    return find_lack_rows(j, r, rows);
 }
 
 uint32_t find_waived(const struct judging *j) {
@@ -141,12 +152,14 @@ uint32_t find_waived(const struct judging *j) {
 
 /* Returns the first reason, in the order of reasons.def, that rules the region out and isn't
  * waived, or REASON_NONE. */
-static enum reason find_first_lack(const struct judging *j, uint32_t r) {
-    uint32_t lacks = find_lacks(j, r);
+static struct objection find_first_lack(const struct judging *j, uint32_t r) {
+    enum row rows[REASON_COUNT] = {ROW_NONE};
+    uint32_t lacks = find_lack_rows(j, r, rows);
     if (is_destination(j->is, r)) {
         lacks &= ~j->waived;
     }
-    return lacks == 0 ? REASON_NONE : (enum reason)__builtin_ctz(lacks);
+    enum reason first = lacks == 0 ? REASON_NONE : (enum reason)__builtin_ctz(lacks);
+    return (struct objection){first, rows[first]};
 }
 
 /* --- FLAW: which region is the best? --- */
@@ -183,10 +196,10 @@ static bool is_candidate(const struct judging *j, uint32_t r) {
     return j->serving != ANSWERS && move->has_left_dead_region;
 }
 
-uint32_t choose_candidate(const struct judging *j, enum reason lacks[REGION_MAX]) {
+uint32_t choose_candidate(const struct judging *j, struct objection lacks[REGION_MAX]) {
     uint32_t best = NONE_INDEX;
     for (uint32_t r = 0; r < REGION_MAX; r++) {
-        lacks[r] = REASON_NONE;
+        lacks[r] = (struct objection){REASON_NONE, ROW_NONE};
     }
     for (uint32_t i = 0; i < j->is->order_count; i++) {
         uint32_t r = j->is->order[i];
@@ -194,7 +207,10 @@ uint32_t choose_candidate(const struct judging *j, enum reason lacks[REGION_MAX]
             continue;
         }
         lacks[r] = find_first_lack(j, r);
-        if (lacks[r] == REASON_NONE && (best == NONE_INDEX || rank_of(j, r) < rank_of(j, best))) {
+        if (lacks[r].reason != REASON_NONE) {
+            continue;
+        }
+        if (best == NONE_INDEX || rank_of(j, r) < rank_of(j, best)) {
             best = r;
         }
     }
@@ -208,7 +224,7 @@ struct choice choose_region(const struct judging *j) {
         return (struct choice){.to = is->move.to, .has_motive = true};
     }
     const struct motive motive = find_motive(j);
-    enum reason lacks[REGION_MAX] = {REASON_NONE};
+    struct objection lacks[REGION_MAX] = {{REASON_NONE, ROW_NONE}};
     struct choice choice = {.to = is->users, .has_motive = motive.decision == LEAVE};
     if (choice.has_motive) {
         uint32_t best = choose_candidate(j, lacks);
@@ -221,8 +237,10 @@ struct choice choose_region(const struct judging *j) {
      * although the service should leave, or its destination is ruled out or isn't the best. */
     if (choice.has_motive != is_leaving(is)) {
         choice.reason = motive.reason;
-    } else if (lacks[is->move.to] != REASON_NONE) {
-        choice.reason = lacks[is->move.to];
+        choice.row = motive.row;
+    } else if (lacks[is->move.to].reason != REASON_NONE) {
+        choice.reason = lacks[is->move.to].reason;
+        choice.row = lacks[is->move.to].row;
     } else {
         choice.reason = REASON_OUTRANKED;
     }

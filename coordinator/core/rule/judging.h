@@ -34,6 +34,21 @@ enum patience {
     PATIENCE_UNTIL_BACK       /* for as long as the row holds */
 };
 
+/* The numbers of the rows of rows.def. */
+enum row {
+    ROW_NONE,
+#define MOTIVE(number, name, ...) ROW_##name = (number),
+#define LACK(number, name, ...) ROW_##name = (number),
+#define ALLOWANCE(number, name, ...) ROW_##name = (number),
+#include "rows.def"
+};
+
+/* A reason, and the row that gives it. */
+struct objection {
+    enum reason reason;
+    enum row row;
+};
+
 /* What the rule remembers from one ruling to the next. A ruling stores these fields under the same
  * names, and core/ruling.h describes them. */
 struct notes {
@@ -57,6 +72,7 @@ struct choice {
     bool has_motive; /* there is a reason to leave the users' region */
     /* Why `to` isn't the open move's destination, or REASON_NONE if it is. */
     enum reason reason;
+    enum row row; /* the row that gives `reason`; ROW_NONE if the destination is only outranked */
 };
 
 /* Whether a row with this mask of enum serving applies. */
@@ -142,7 +158,7 @@ uint32_t find_lacks(const struct judging *j, uint32_t r);
 uint32_t find_waived(const struct judging *j);
 /* Returns the best region to move to, or NONE_INDEX if no region qualifies. Fills `lacks` with the
  * reason why each region that was considered is ruled out. */
-uint32_t choose_candidate(const struct judging *j, enum reason lacks[REGION_MAX]);
+uint32_t choose_candidate(const struct judging *j, struct objection lacks[REGION_MAX]);
 /* Returns where a service with an open move should be. */
 struct choice choose_region(const struct judging *j);
 
@@ -152,7 +168,7 @@ struct choice choose_region(const struct judging *j);
 struct permit {
     enum allowance allowance;
     enum reason reason;
-    bool repeats; /* the move is to begin again, with the same destination */
+    enum row row;
 };
 
 struct permit find_permit(const struct judging *j, const struct choice *choice);

@@ -285,7 +285,9 @@ void notes_update(const struct situation *is, struct notes *ret) {
     for (uint32_t i = 0; i < is->order_count; i++) {
         uint32_t r = is->order[i];
         ret->regions[r] = is->last->regions[r];
-        ret->regions[r].lack = REASON_NONE; /* this field is a part of the last answer */
+        /* These two fields are a part of the last answer, and aren't carried along. */
+        ret->regions[r].lack = REASON_NONE;
+        ret->regions[r].lack_row = ROW_NONE;
         ret->regions[r].excused_ms = find_excuse_ms(is, r);
     }
     ret->is_lost = find_lost(is, ret);

@@ -7,7 +7,8 @@
  *   allowance.c   says how far the open move may go now
  *   turn.c        says when the move is replaced, if it doesn't lead to the chosen region
  *
- * regions.c has the conditions that several tables share.
+ * regions.c has the conditions that several tables share, and row_words.c finds a row's words by
+ * its number.
  *
  * The *users' region* is the region to which Noctua last sent the users. A service's *parts* are
  * its lease, its database primary, and the store that the runbook `before_switch` makes writable.
@@ -39,10 +40,15 @@ static void judge_move(const struct situation *is, const struct notes *notes,
     ruling->to = choice.to;
     ruling->allowance = permit.allowance;
     ruling->reason = permit.reason;
-    if (permit.repeats) {
+    ruling->row = permit.row;
+    if (permit.row == ROW_repeat) {
         ruling->to = is->move.to;
         ruling->is_turn_due = true;
     } else if (choice.to != is->move.to) {
+        /* People want to know which row speaks against the destination, if there is one. */
+        if (choice.row != ROW_NONE) {
+            ruling->row = choice.row;
+        }
         const struct turn_times times = plan_turn(&j, &choice);
         ruling->differs_ms = times.differs_ms;
         ruling->turn_ms = times.turn_ms;
@@ -63,7 +69,7 @@ static void note_given_up_failure(const struct situation *is, struct ruling *rul
 /* Returns the destination of a failover that would be decided now (see rule_choose). Such a
  * failover would take the place of an open move, so that move is ignored. */
 static uint32_t choose_for_failover(const struct situation *is, const struct notes *notes,
-                                    enum reason lacks[REGION_MAX]) {
+                                    struct objection lacks[REGION_MAX]) {
     struct situation without_move = *is;
     without_move.move = (struct move_facts){.mover = MOVER_NONE};
     struct notes assumed = *notes;
@@ -78,12 +84,13 @@ static uint32_t choose_for_failover(const struct situation *is, const struct not
 /* Fills in the ruling about the open confirm window: where a failover would go at its end. */
 static void judge_window(const struct situation *is, const struct notes *notes,
                          struct ruling *ruling) {
-    enum reason lacks[REGION_MAX];
+    struct objection lacks[REGION_MAX];
     uint32_t chosen = choose_for_failover(is, notes, lacks);
     ruling->suspect_index = is->suspect_index;
     ruling->chosen = chosen == NONE_INDEX ? 0 : UINT32_C(1) << chosen;
     for (uint32_t r = 0; r < REGION_MAX; r++) {
-        ruling->regions[r].lack = lacks[r];
+        ruling->regions[r].lack = lacks[r].reason;
+        ruling->regions[r].lack_row = lacks[r].row;
     }
 }
 
@@ -110,5 +117,20 @@ void rule_judge(const struct situation *situation, struct ruling *ret) {
 uint32_t rule_choose(const struct situation *situation, enum reason lacks[REGION_MAX]) {
     struct notes notes;
     notes_update(situation, &notes);
-    return choose_for_failover(situation, &notes, lacks);
+    struct objection objections[REGION_MAX];
+    uint32_t chosen = choose_for_failover(situation, &notes, objections);
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        lacks[r] = objections[r].reason;
+    }
+    return chosen;
+}
+
+void rule_fit_to_level(const struct state *state, struct ruling *ruling) {
+    if (state_has(state, FEATURE_RULE_ROWS)) {
+        return;
+    }
+    ruling->row = ROW_NONE;
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        ruling->regions[r].lack_row = ROW_NONE;
+    }
 }

@@ -471,6 +471,7 @@ static bool propose_ruling(struct policy_round *r, uint32_t s) {
     }
     situation_read(r->state, r->input, s, &situation);
     rule_judge(&situation, &ruling);
+    rule_fit_to_level(r->state, &ruling);
     if (rulings_are_alike(&ruling, &service->ruling)) {
         return false;
     }

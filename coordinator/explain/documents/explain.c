@@ -338,6 +338,7 @@ json_t *document_explain(const struct facts *facts, uint32_t service,
     document_set(object, "passing", document_number(count.passing));
     document_set(object, "total", document_number(count.total));
     document_set(object, "failing", document_gate_words(story.failing));
+    document_set(object, "rule_rows", document_rule_rows(state, service));
     document_set(object, "unmade_checks", unmade);
     document_set(object, "errors", document_errors(facts, service));
     /* Only a move that is still to be made has an estimate of the writes that it may lose. */

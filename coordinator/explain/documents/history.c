@@ -169,6 +169,9 @@ json_t *document_event(const struct event *event, uint64_t number) {
     document_set(row, "actor", document_text(event->actor));
     document_set(row, "detail", document_text(event->detail));
     document_set(row, "text", event_sentence(event));
+    if (event->kind == EVENT_BLOCKED) {
+        document_set(row, "rule_rows", document_rule_rows_of_event(event));
+    }
     return row;
 }
 
@@ -246,6 +249,7 @@ static json_t *move_row(const struct state *state, const struct move *move) {
     document_set(row, "result", document_text(result));
     document_set(row, "ending", document_text(ending_word(ending.kind)));
     document_set(row, "ending_text", document_text(words));
+    document_set(row, "rule_rows", document_rule_rows_of_move(move));
     document_set(row, "reason", document_text(move->reason));
     document_set(row, "index", document_number(move->index));
     document_set(row, "gates", document_gates(move->gates));

@@ -12,6 +12,7 @@ explain_documents_sources = files(
   'plan.c',
   'refusal.c',
   'report.c',
+  'rule_rows.c',
   'runs.c',
   'service.c',
   'status.c',

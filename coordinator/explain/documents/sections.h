@@ -39,6 +39,15 @@ json_t *document_step_target(const struct state *state, uint32_t service, enum s
                              uint32_t zone, uint32_t debt, const struct mongo_view *view,
                              uint32_t to);
 
+/* --- rule_rows.c: each function returns an array of {region, row, text} --- */
+
+/* The row that holds the service's open move, or the rows that leave a failover no destination. */
+json_t *document_rule_rows(const struct state *state, uint32_t service);
+/* The row for which Noctua gave the move up. */
+json_t *document_rule_rows_of_move(const struct move *move);
+/* The rows that left a blocked failover no destination. */
+json_t *document_rule_rows_of_event(const struct event *event);
+
 /* --- status.c --- */
 
 /* Whether `status` predicts that the service would fail over to region `to` without a person, if

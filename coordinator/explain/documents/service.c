@@ -416,6 +416,7 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "users", served_document(facts, service));
     document_set(object, "backups", document_append_backups(facts, service, json_array()));
     document_set(object, "suspect", suspect_object(facts, service, &preview));
+    document_set(object, "rule_rows", document_rule_rows(state, service));
     document_set(object, "execution", document_execution(facts, service));
     document_set(object, "overrides", overrides_of(state, s->name));
     document_set(object, "debts", debts_of(s));

@@ -372,6 +372,7 @@ static json_t *status_of_service(const struct facts *facts, uint32_t service) {
     document_set(row, "errors", document_errors(facts, service));
     document_set(row, "rto_ms", document_nonzero(spec->rto_ms));
     document_set(row, "course", course_document(facts, service));
+    document_set(row, "rule_rows", document_rule_rows(state, service));
     document_set(row, "move", move_of_service(facts, service));
     return row;
 }

@@ -14,6 +14,7 @@
 #include "core/early_raise.h"
 #include "core/errors.h"
 #include "core/move.h"
+#include "core/rule_rows.h"
 #include "core/run_nodes.h"
 #include "core/standing.h"
 #include "explain/checks.h"
@@ -354,10 +355,8 @@ static void say_no_destination(struct reasons *reasons) {
     enum gate why_not[REGION_MAX];
     (void)preview_judge_regions(reasons->facts, service, why_not);
     uint32_t count = reasons->count;
-    /* DNS holds up a move out of a dead region only after fruitless cut-overs. */
     const struct ruling *ruling = &reasons->service->ruling;
-    bool has_died_again = ruling->has_come_back && !errors_are_the_reason(state, service);
-    bool lacks_dns = false;
+    bool has_stopped_trying = false;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const char *name = state->spec.regions[r].name;
         struct outage standby;
@@ -365,7 +364,7 @@ static void say_no_destination(struct reasons *reasons) {
         uint32_t lack = ruling->regions[r].lack;
         if (reason_needs_own_text(lack) || lack == REASON_NOT_STARTED) {
             concern_say(next_reason(reasons), "%s %s", name, reason_text(lack));
-            lacks_dns = lacks_dns || lack == REASON_NO_DNS;
+            has_stopped_trying |= rule_row_needs_dns_after_tries(ruling->regions[r].lack_row);
         } else if (why_not[r] == GATE_TARGET_HEALTHY && looks_down(&standby)) {
             outage_say_down(reasons->facts, &standby, next_reason(reasons));
             concern_say(reasons->text, ", too");
@@ -386,7 +385,7 @@ static void say_no_destination(struct reasons *reasons) {
     }
     if (reasons->count == count) {
         concern_say(next_reason(reasons), "the spec names no other region");
-    } else if (lacks_dns && (ruling->retry_ms != 0 || has_died_again)) {
+    } else if (has_stopped_trying) {
         concern_say(next_reason(reasons), "after several tries, Noctua waits up to an hour for "
                                           "DNS; a manual move doesn't wait, but read its warnings");
     }

@@ -158,6 +158,38 @@ def test_errors_take_no_lease_while_route_53_is_down(night):
     night.users.wait_to_get(100, WEST, steady_s=0)
 
 
+def rows_of(document):
+    return [(row["region"], row["row"]) for row in document["rule_rows"]]
+
+
+def test_the_row_that_rules_the_standby_out_is_named(night):
+    sentence = "A region that still answers keeps its lease and its database while DNS can't send its users"
+    group = night.group
+    night.begin(LEASE, ERRORS)
+    night.world.fault(kind="dead")
+    night.failing[EAST] = FAILING
+    noctua.wait_until(lambda: group.events("blocked"), 60, "the history has the blocked move")
+    blocked = next(event for event in group.ask("history", "nocturnal")["events"] if event["kind"] == "blocked")
+    assert rows_of(blocked) == [(None, "no_dns")]
+    assert rows_of(group.ask("status")["services"][0]) == [(WEST, "no_dns")]
+    for command in (["status"], ["status", "nocturnal"], ["explain", "nocturnal"]):
+        shown = " ".join(group.ctl(*command, check=False).stdout.split())
+        assert f"no_dns holds for {WEST}: {sentence}" in shown, command
+
+
+def test_the_row_that_holds_and_then_ends_a_move_is_named(night):
+    group = night.group
+    night.add_copies(ready_within="10s")
+    night.begin(check=ERRORS)
+    night.world.kubernetes(WEST, object=APP, quota=1)
+    night.failing[EAST] = FAILING
+    noctua.wait_until(lambda: rows_of(group.service()) == [(WEST, "awaits_all_copies")], 40, "the wait is named")
+    group.wait_for_end(epoch=2)
+    move = next(move for move in group.ask("history", "nocturnal")["moves"] if move["epoch"] == 2)
+    assert rows_of(move) == [(WEST, "few_copies")]
+    assert f"few_copies held for {WEST}: " in group.ctl("history", "nocturnal", "--epoch", 2).stdout
+
+
 def test_errors_take_no_lease_while_the_primary_of_an_own_zone_is_down(own_network, night, tmp_path):
     key, primary_address, secondary_address = Key(), "127.0.0.2", "127.0.0.3"
     for node in night.group.nodes.values():

@@ -88,6 +88,7 @@ static void draw_answer(struct sim *sim, const struct situation *is, struct rand
     ruling->allowance =
         one_in(chance, 2) ? ALLOW_ALL : (enum allowance)chance_below(chance, ALLOWANCE_COUNT);
     ruling->reason = (uint32_t)chance_below(chance, REASON_COUNT + 2);
+    ruling->row = 10 * ruling->reason;
     ruling->differs_ms = draw_time_ms(chance, is->now_ms, 2);
     ruling->turn_ms = draw_time_ms(chance, is->now_ms, 2);
     ruling->is_turn_due = one_in(chance, 2);
@@ -98,6 +99,7 @@ static void draw_answer(struct sim *sim, const struct situation *is, struct rand
     for (uint32_t r = 0; r < regions; r++) {
         struct region_notes *notes = &ruling->regions[r];
         notes->lack = one_in(chance, 2) ? (uint32_t)chance_below(chance, REASON_COUNT + 2) : 0;
+        notes->lack_row = 3 * notes->lack; /* also numbers that no row has */
         notes->due_ms = draw_time_ms(chance, is->now_ms, 3);
         notes->has_answered = one_in(chance, 2);
         notes->failed_ms = draw_time_ms(chance, is->now_ms, 4);

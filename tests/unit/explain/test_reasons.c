@@ -5,6 +5,7 @@
 
 #include "explain/course.h"
 #include "explain/ending.h"
+#include "explain/past.h"
 #include "play.h"
 #include "shown.h"
 
@@ -459,6 +460,95 @@ TEST(test_a_ruling_from_before_the_death_is_not_told_as_several_tries, TOLD) {
     group_service(played)->ruling.regions[WEST].lack = REASON_NO_DNS;
     expect_said(document_status, "summary", reason_text(REASON_NO_DNS));
     assert_null(strstr(json_string_value(at("summary")), "several tries"));
+}
+
+/* --- the row of the rule that holds a move --- */
+
+static json_t *last_blocked_event(const struct facts *facts) {
+    const struct event *event;
+    uint64_t number = facts->state->event_count;
+    while ((event = past_find_event(facts->state, number)) != NULL &&
+           event->kind != EVENT_BLOCKED) {
+        number--;
+    }
+    assert_non_null(event);
+    return document_timed_event(facts->state, number);
+}
+
+static json_t *all_history(const struct facts *facts) {
+    return document_history(facts, &(struct history_query){0});
+}
+
+static void expect_row_against_west(const char *row) {
+    expect_said(document_status, "services.0.rule_rows.0.region", "us-west-2");
+    expect_text("services.0.rule_rows.0.row", row);
+    expect_said(explanation_of_service, "rule_rows.0.region", "us-west-2");
+    expect_text("rule_rows.0.row", row);
+}
+
+static void block_errors_for_want_of_dns(uint32_t level) {
+    played = play_open(0);
+    played->state->feature_level = played->supports = level;
+    played->input.readings[0].zones_fail = true;
+    play_errors(played, EAST, ERRORS_TOO_MANY, false);
+    play_errors(played, WEST, ERRORS_FEW, true);
+    assert_false(play_lead(played, 2 * CONFIRM_S));
+}
+
+TEST(test_the_row_that_keeps_a_region_with_errors_is_named, TOLD) {
+    block_errors_for_want_of_dns(FEATURE_LEVEL_NEWEST);
+    expect_row_against_west("no_dns");
+    expect_part("rule_rows.0.text", "A region that still answers keeps its lease");
+    expect_said(last_blocked_event, "text", "the destination isn't healthy (gate target_healthy)");
+    expect_text("rule_rows.0.row", "no_dns");
+}
+
+TEST(test_another_row_with_the_same_reason_is_told_apart, TOLD) {
+    wait_for_dns();
+    assert_false(play_lead(played, 2 * CONFIRM_S));
+    expect_row_against_west("no_dns_after_recovery");
+}
+
+/* Nodes of the last release couldn't read an entry or a snapshot that has a row. */
+TEST(test_no_row_is_recorded_below_its_feature_level, TOLD) {
+    block_errors_for_want_of_dns(feature_first_level(FEATURE_RULE_ROWS) - 1);
+    assert_int_equal(group_service(played)->ruling.regions[WEST].lack, REASON_NO_DNS);
+    assert_int_equal(group_service(played)->ruling.regions[WEST].lack_row, 0);
+    expect_said(last_blocked_event, "kind", "blocked");
+    assert_int_equal(json_array_size(at("rule_rows")), 0);
+
+    struct command *command = group_new_ruling(played, 0, ALLOW_PREPARING);
+    command->ruling.ruling.row = 1;
+    assert_int_equal(group_do(played, command), CORE_NOT_SUPPORTED);
+    command = group_new_ruling(played, 0, ALLOW_PREPARING);
+    command->ruling.ruling.regions[WEST].lack_row = 1;
+    assert_int_equal(group_do(played, command), CORE_NOT_SUPPORTED);
+}
+
+TEST(test_the_row_that_holds_and_then_ends_a_move_is_named, TOLD) {
+    played = play_open(0);
+    play_failover(played);
+    play_vote(played, WEST, OPINION_DOWN);
+    (void)play_lead(played, 2);
+    expect_row_against_west("not_up");
+    (void)play_lead(played, 2 * CONFIRM_S);
+    expect_said(all_history, "moves.0.ending", "ended");
+    expect_text("moves.0.rule_rows.0.row", "not_up");
+}
+
+TEST(test_a_move_that_nothing_holds_names_no_row, TOLD) {
+    open_failover(0);
+    (void)play_lead(played, 1);
+    expect_said(document_status, "services.0.state", "moving");
+    assert_true(json_is_array(at("services.0.rule_rows")));
+    assert_int_equal(json_array_size(at("services.0.rule_rows")), 0);
+}
+
+TEST(test_a_row_of_a_later_version_is_called_other, TOLD) {
+    open_failover(0);
+    rule(WEST, ALLOW_PREPARING, REASON_COPIES, 0);
+    group_service(played)->ruling.row = 1000;
+    expect_row_against_west("other");
 }
 
 TEST(test_the_gates_do_not_blame_a_standby_that_only_lacks_dns, TOLD) {

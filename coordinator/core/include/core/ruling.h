@@ -56,6 +56,7 @@ struct region_notes {
     /* While a confirm window is open: the reason (enum reason) that rules this region out as the
      * destination of the coming failover, or REASON_NONE. */
     uint32_t lack;
+    uint32_t lack_row; /* the row of the rule that gives `lack`; see `row` in struct ruling */
     /* The time by which the copies (pods, tasks or instances) that a move has asked for in the
      * region must be ready. While this time is set, the nodes probe the region even if it is a cold
      * standby. */
@@ -88,6 +89,9 @@ struct ruling {
      * remaining steps wait for. Otherwise it says why the rule wants the service in another region.
      * A later version may give a value that this version doesn't know. */
     uint32_t reason;
+    /* The number of the row of the rule that gives `reason` (core/rule_rows.h). It is 0 below
+     * FEATURE_RULE_ROWS. A later version may give a number that this version doesn't know. */
+    uint32_t row;
     /* These are set if the rule wants the service in another region (`to`) than the open move's
      * destination. `differs_ms` is the time since which that has been so, and `turn_ms` is the time
      * at which the move is to be ended, undone or redirected. `turn_ms` is RULING_UNDATED (no time

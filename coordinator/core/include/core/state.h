@@ -379,6 +379,9 @@ struct event {
     char subject[NAME_SIZE]; /* the name of the node, step or runbook concerned */
     uint64_t epoch;
     uint64_t value; /* depends on the kind: see Event in proto/noctua.proto */
+    /* For EVENT_BLOCKED, a bit for each row of the rule that ruled a destination out. The bit's
+     * position is the row's number (core/rule_rows.h). */
+    uint64_t lack_rows;
     char actor[ACTOR_SIZE];
     char detail[REASON_SIZE]; /* a person's reason, or a message from a target */
 };
@@ -402,7 +405,8 @@ struct move {
     enum execution_kind kind;
     enum execution_result result;
     enum move_ending ending;
-    uint32_t cause; /* the rule's reason for that ending (enum reason), or 0 */
+    uint32_t cause;     /* the rule's reason for that ending (enum reason), or 0 */
+    uint32_t cause_row; /* the row of the rule that gave `cause` (core/rule_rows.h), or 0 */
     bool would_have;
     /* True if the move's plan tested the new primary with a w:1 write instead of a majority write
      * (see mongo_writes_alone). */
