@@ -535,7 +535,7 @@ static void recover_copy(const struct world *w) {
     const struct state *s = w->group.state;
     struct state *copy = allocate_zeroed(sizeof *copy);
     const struct command_recover recover = {
-        claim_of_state(s).incarnation + 1, {.id = 1, .name = "n1"}, 0, false};
+        claim_of_state(s).incarnation + 1, {.id = 1, .name = "n1"}, 0, false, false};
     memcpy(copy, s, offsetof(struct state, spec));
     state_install_spec(copy, &s->spec);
     memcpy(copy->services, s->services, s->spec.service_count * sizeof s->services[0]);
