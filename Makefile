@@ -165,7 +165,7 @@ reference: ## write the commands, keys and alarms of docs/reference from the tab
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release reference
 
-diagrams: ## write docs/internals/state-machines.md from the tables in the code
+diagrams: ## write state-machines.md and rule.md of docs/internals from the tables in the code
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release diagrams
 

@@ -190,7 +190,7 @@ void group_open_with(struct group *group, const struct spec *spec, const char *c
     memset(group, 0, sizeof *group);
     group->state = allocate_zeroed(sizeof *group->state);
     state_init(group->state);
-    group->state->feature_level = group->supports = getenv("TMP_LEVEL") ? 4 : level_of_new_groups;
+    group->state->feature_level = group->supports = level_of_new_groups;
     group->now_ms = 1000000;
     group->wall_ms = START_MS;
     apply_nodes(group, regions);
