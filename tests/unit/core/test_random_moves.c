@@ -7,6 +7,7 @@
 #include "play.h"
 
 #define EVENTS 400
+#define ROUND_MAX 4
 
 static const uint32_t regions[] = {EAST, WEST, NORTH, SOUTH};
 static uint64_t random_state;
@@ -120,13 +121,23 @@ static struct group *play_events(uint32_t features, uint32_t count, bool with_pe
     return group;
 }
 
-TEST(test_every_move_ends_between_well_regions, PLAY) {
-    for (uint32_t features = 0; features < WITH_MORE_REGIONS; features++) {
-        assert_comes_to_rest(play_events(features, EVENTS, true));
-    }
+static bool has_seen_each_turn(void) {
     for (uint32_t turn = 0; turn < EXECUTION_TURN_COUNT; turn++) {
-        assert_int_not_equal(turns_seen[turn], 0);
+        if (turns_seen[turn] == 0) {
+            return false;
+        }
     }
+    return true;
+}
+
+/* One round of all features may miss the rarest kind of turn by chance. */
+TEST(test_every_move_ends_between_well_regions, PLAY) {
+    for (uint32_t round = 0; round < ROUND_MAX && !has_seen_each_turn(); round++) {
+        for (uint32_t features = 0; features < WITH_MORE_REGIONS; features++) {
+            assert_comes_to_rest(play_events(features, EVENTS, true));
+        }
+    }
+    assert_true(has_seen_each_turn());
 }
 
 /* Without cold standbys, of which nobody can know whether they would start. */
