@@ -178,7 +178,8 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service) {
     const struct execution *execution = &s->execution;
     char words[CONCERN_TEXT_SIZE] = "";
     if (facts_is_cut_off(facts)) {
-        return json_null(); /* nothing goes on, and the commands below would be refused */
+        /* The commands in the other sentences would be refused. */
+        return document_text("Nothing moves until the group has a quorum again.");
     }
     if (execution_is_preparing(execution) && service_is_shown_moving(s)) {
         return document_format("Preparing %s: epoch %" PRIu64 " begins when it has enough ready. "

@@ -49,3 +49,12 @@ TEST(test_nodes_counts_votes, SHOWN) {
     expect_text("sentence", "Quorum 2 of 3. 1 can be lost.");
     expect_text("nodes.3.name", "n4");
 }
+
+TEST(test_a_service_keeps_its_sentence_without_a_quorum, SHOWN) {
+    let_east_die(0);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.now_ms += 2 * QUORUM_RECENT_MS;
+    assert_true(facts_is_cut_off(&facts));
+    keep(document_service(&facts, 0));
+    expect_text("sentence", "Nothing moves until the group has a quorum again.");
+}
