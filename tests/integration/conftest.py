@@ -50,7 +50,7 @@ SHORT = {
 
 # One worker runs all tests of a file: those that take longest come first, or the others end and wait.
 LONGEST = ["test_records.py", "test_mongo_move.py", "test_mongo_boundaries.py", "test_time.py", "test_targets.py",
-           "test_any_node.py", "test_lease.py", "test_pages.py", "test_people.py", "test_move.py",
+           "test_promise.py", "test_any_node.py", "test_lease.py", "test_pages.py", "test_people.py", "test_move.py",
            "test_lifecycle.py", "test_ready.py", "test_runbooks.py", "test_quotas.py", "test_nights.py"]
 
 
