@@ -1,6 +1,5 @@
 """Whatever works with a release works with this version. tests/released/README.md describes the test."""
 
-import os
 import re
 from collections import namedtuple
 
@@ -13,7 +12,6 @@ import script
 from side import Version
 from story import Story
 
-TESTED = released.ALL if os.environ.get("NOCTUA_RELEASES") == "all" else [released.LAST]
 THIS = Version(noctua.NOCTUAD, noctua.NOCTUACTL, noctua.FEATURE_LEVEL)
 
 # A result of these releases that was changed on purpose, because it harmed users. `loss` is a regular expression
@@ -39,6 +37,11 @@ CORRECTIONS = [
         ["0.3.0", "0.3.0.2"],
         r"\w+: alarm (suspect|moving): is the incident test/(suspect|moving)",
         "All services shared one incident for each alarm, so the outage of a second service paged nobody."),
+    Correction(
+        ["0.3.0.2"],
+        r"no_quorum: noctuactl status nosuch: exits with 2.*",
+        "A node without a quorum may lack the newest spec. It told a monitor that a running service didn't exist, "
+        "with the exit status of a wrong command, and so hid the lost quorum."),
 ]
 
 
@@ -51,7 +54,7 @@ def version_of(release):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("release", TESTED, ids=lambda release: release.name)
+@pytest.mark.parametrize("release", released.EACH)
 def test_nothing_is_lost(own_network, release, tmp_path):
     corrections = [correction for correction in CORRECTIONS if release.name in correction.releases]
 
@@ -67,9 +70,9 @@ def test_nothing_is_lost(own_network, release, tmp_path):
 
 
 @pytest.mark.slow
-@pytest.mark.skipif(len(TESTED) == 1, reason="only with NOCTUA_RELEASES=all")
+@pytest.mark.old_release
 def test_the_story_finds_what_a_release_has_broken(own_network, tmp_path):
-    old, new = (next(release for release in released.ALL if release.name == name) for name in ("0.5.0.4", "0.6.0.5"))
+    old, new = released.named("0.5.0"), released.named("0.6.0")
     losses = Story(old, version_of(old), version_of(new), tmp_path, is_corrected=lambda loss: True).play()
     assert set(map(text_of, losses)) >= {
         "waiting_for_dns: noctuactl ready nocturnal: prints JSON",
