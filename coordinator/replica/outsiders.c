@@ -154,6 +154,15 @@ bool replica_accepts_message(struct replica *replica, uint64_t id, enum peers_me
     return serves_catching_up(type) && !replica_is_known_outsider(replica, id);
 }
 
+void replica_forget_own_removal(struct replica *replica) {
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        struct peer *peer = &replica->peers[i];
+        if (peer->says_we_were_removed && knows_all_members(replica)) {
+            peer->says_we_were_removed = false;
+        }
+    }
+}
+
 void replica_unlink_removed(struct replica *replica) {
     /* A removal that isn't committed may still be undone. */
     if (replica->raft.configuration_uncommitted_index != 0) {

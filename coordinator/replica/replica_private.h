@@ -627,6 +627,8 @@ bool replica_claim_may_be_of_removed(struct replica *replica, uint64_t id,
 /* Returns whether this node is sure that node `id` is no member. */
 bool replica_is_known_outsider(struct replica *replica, uint64_t id);
 bool replica_accepts_message(struct replica *replica, uint64_t id, enum peers_message type);
+/* A peer that is behind may take this node for a removed one. A quorum proves that peer wrong. */
+void replica_forget_own_removal(struct replica *replica);
 /* Closes the links to nodes that have turned out to be removed since their HELLO. */
 void replica_unlink_removed(struct replica *replica);
 

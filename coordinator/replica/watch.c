@@ -124,6 +124,7 @@ void replica_on_watch(uv_timer_t *timer) {
     }
     replica_send_notes(replica);
     replica_unlink_removed(replica);
+    replica_forget_own_removal(replica);
     replica_ask_strangers(replica);
     replica_share_addresses(replica);
     replica_resend_snapshots(replica);

@@ -45,8 +45,9 @@ static void judge_move(const struct situation *is, const struct notes *notes,
         ruling->to = is->move.to;
         ruling->is_turn_due = true;
     } else if (choice.to != is->move.to) {
-        /* People want to know which row speaks against the destination, if there is one. */
-        if (choice.row != ROW_NONE) {
+        /* People want to know which row speaks against the destination, if there is one. A move
+         * that keeps trying DNS has switched, and its own row says more. */
+        if (choice.row != ROW_NONE && permit.row != ROW_keeps_trying_dns) {
             ruling->row = choice.row;
         }
         const struct turn_times times = plan_turn(&j, &choice);

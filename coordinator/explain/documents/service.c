@@ -179,7 +179,8 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service) {
     char words[CONCERN_TEXT_SIZE] = "";
     if (facts_is_cut_off(facts)) {
         /* The commands in the other sentences would be refused. */
-        return document_text("Nothing moves until the group has a quorum again.");
+        return document_text(
+            "This node has no quorum, so it doesn't know whether the service moves.");
     }
     if (execution_is_preparing(execution) && service_is_shown_moving(s)) {
         return document_format("Preparing %s: epoch %" PRIu64 " begins when it has enough ready. "

@@ -348,6 +348,18 @@ static void say_gate_closed_until(struct reasons *reasons, enum gate gate, uint6
     }
 }
 
+/* Whether the rule rules the region out because earlier cut-overs without DNS were fruitless. Below
+ * FEATURE_RULE_ROWS, the ruling names no row, so its notes must tell. */
+static bool needs_dns_after_tries(const struct state *state, uint32_t service, uint32_t region) {
+    const struct ruling *ruling = &state->services[service].ruling;
+    if (state_has(state, FEATURE_RULE_ROWS)) {
+        return rule_row_needs_dns_after_tries(ruling->regions[region].lack_row);
+    }
+    bool has_died_again = ruling->has_come_back && !errors_are_the_reason(state, service);
+    return ruling->regions[region].lack == REASON_NO_DNS &&
+           (ruling->retry_ms != 0 || has_died_again);
+}
+
 /* Appends, for each standby, why the policy won't choose it. */
 static void say_no_destination(struct reasons *reasons) {
     const struct state *state = reasons->facts->state;
@@ -364,7 +376,7 @@ static void say_no_destination(struct reasons *reasons) {
         uint32_t lack = ruling->regions[r].lack;
         if (reason_needs_own_text(lack) || lack == REASON_NOT_STARTED) {
             concern_say(next_reason(reasons), "%s %s", name, reason_text(lack));
-            has_stopped_trying |= rule_row_needs_dns_after_tries(ruling->regions[r].lack_row);
+            has_stopped_trying = has_stopped_trying || needs_dns_after_tries(state, service, r);
         } else if (why_not[r] == GATE_TARGET_HEALTHY && looks_down(&standby)) {
             outage_say_down(reasons->facts, &standby, next_reason(reasons));
             concern_say(reasons->text, ", too");

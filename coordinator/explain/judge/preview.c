@@ -221,16 +221,6 @@ static bool needs_program_before_switch(const struct spec_service *spec) {
     return false;
 }
 
-static bool has_reporting_node(const struct state *state, uint32_t region) {
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        if (!state->nodes[n].expired &&
-            text_equal(state->nodes[n].region, region_name(state, region))) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool fails_over_by_itself(const struct facts *facts, uint32_t service) {
     struct held_move move;
     if (!held_move_find(facts, service, &move)) {
@@ -242,15 +232,15 @@ static bool fails_over_by_itself(const struct facts *facts, uint32_t service) {
 
 /* Whether a switchover would probably wait in vain for the active region, and so hold up a failover
  * that comes anyway. A switchover tells the programs of `before_switch` to hand the old store over,
- * and to fail if they can't. While a node of that region reports, only the application may be down,
- * and the handover saves the last writes. If no failover comes by itself, the switchover may be a
- * script's only answer to the outage, and its programs may not need the old region. */
+ * and to fail if they can't. Unless that region's nodes are silent, only the application may be
+ * down, and the handover saves the last writes. If no failover comes by itself, the switchover may
+ * be a script's only answer to the outage, and its programs may not need the old region. */
 static bool holds_up_failover(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     bool is_suspected_dead = s->suspect.open && (!errors_are_the_reason(state, service) ||
                                                  errors_became_death(state, service));
-    if (!is_suspected_dead || has_reporting_node(state, s->active)) {
+    if (!is_suspected_dead || !region_is_silent(state, s->active)) {
         return false;
     }
     return needs_program_before_switch(&state->spec.services[service]) &&

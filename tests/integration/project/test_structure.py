@@ -182,6 +182,14 @@ def test_every_mutant_applies(monkeypatch):
     assert set(runpy.run_path(str(noctua.ROOT / "tests/sim/bugs/mutant.py"))["known_worlds"]()) <= set(mutants)
 
 
+def test_the_rows_of_the_rule_keep_their_numbers():
+    """Stored history names a row by its number."""
+    pinned = re.findall(r"^(\d+) (\w+)$", (noctua.ROOT / "tests/unit/core/rule_row_numbers.txt").read_text(), re.M)
+    rows = re.findall(r"^[A-Z]+\((\d+), (\w+),", (noctua.ROOT / "coordinator/core/rule/rows.def").read_text(), re.M)
+    assert len(dict(pinned)) == len(pinned)
+    assert rows and set(rows) - set(pinned) == set()
+
+
 def test_the_chart_has_the_version_of_the_product():
     version = re.search(r"^ *version: '(.*)',$", (noctua.ROOT / "meson.build").read_text(), re.M).group(1)
     chart = (noctua.ROOT / "deploy" / "helm" / "noctua" / "Chart.yaml").read_text()

@@ -1,6 +1,7 @@
 /* The rule for moves, on hand-made situations. The sections are the clauses of "Where a service
  * should be" in docs/internals/protocol.md; clauses 6 and 7 are in test_rule_loops.c.
  * test_situation.c tests where the facts come from. */
+#include "core/rule_rows.h"
 #include "rule_scene.h"
 
 /* --- the users' region --- */
@@ -588,6 +589,7 @@ TEST(test_records_are_tried_until_the_move_is_undone_for_lack_of_dns) {
     is.move.may_arrive_ms = 60000;
     is.regions[WEST].can_get_users = false;
     EXPECT(EAST, ALL, NO_DNS);
+    assert_string_equal(rule_row_name(ruling.row), "keeps_trying_dns");
     assert_int_equal(ruling.turn_ms - ruling.differs_ms, 60000);
 }
 

@@ -90,17 +90,6 @@ TEST(test_a_program_that_may_fail_holds_no_switchover, SHOWN) {
     expect_switchover_to_pass();
 }
 
-TEST(test_a_dead_region_without_a_node_hands_nothing_over_either, SHOWN) {
-    struct facts facts;
-    struct move_preview asked;
-    open_with(WITH_RUNBOOK);
-    let_east_die(0);
-    (void)TEXT_COPY(group.state->nodes[EAST].region, "elsewhere");
-    look(&facts, LEADER_PLACE);
-    assert_int_equal(preview_move(&facts, 0, EXECUTION_SWITCHOVER, WEST, 0, &asked), CORE_OK);
-    assert_int_equal(asked.gates[GATE_TARGET_READY].value, GATE_TARGET_NEEDS_FAILOVER);
-}
-
 TEST(test_no_refusal_leads_into_a_dead_region, SHOWN) {
     pass(west_down, 10);
     refuse(EXECUTION_SWITCHOVER, WEST);

@@ -56,5 +56,6 @@ TEST(test_a_service_keeps_its_sentence_without_a_quorum, SHOWN) {
     facts.now_ms += 2 * QUORUM_RECENT_MS;
     assert_true(facts_is_cut_off(&facts));
     keep(document_service(&facts, 0));
-    expect_text("sentence", "Nothing moves until the group has a quorum again.");
+    expect_text("sentence",
+                "This node has no quorum, so it doesn't know whether the service moves.");
 }

@@ -437,6 +437,14 @@ TEST(test_the_person_learns_that_noctua_has_stopped_trying_without_dns, TOLD) {
     expect_said(document_status, "summary", "Noctua waits up to an hour for DNS");
 }
 
+TEST(test_that_is_also_told_while_no_rows_are_recorded, TOLD) {
+    wait_for_dns();
+    played->state->feature_level = played->supports = feature_first_level(FEATURE_RULE_ROWS) - 1;
+    assert_false(play_lead(played, 2));
+    assert_int_equal(group_service(played)->ruling.regions[WEST].lack_row, 0);
+    expect_said(document_status, "summary", "Noctua waits up to an hour for DNS");
+}
+
 TEST(test_no_move_is_announced_while_noctua_waits_for_dns, TOLD) {
     wait_for_dns();
     for (int i = 0; i < 8; i++) {

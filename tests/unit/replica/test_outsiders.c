@@ -117,6 +117,12 @@ TEST(test_no_message_of_a_newcomer_counts) {
     assert_int_equal(find_kinds_read(pair.node->replica, pair.other->id), 0);
     replica_on_refused(pair.other->id, PEERS_REFUSAL_STORAGE, "another disk", pair.node->replica);
     assert_false(pair.node->replica->failed);
+    replica_on_refused(pair.other->id, PEERS_REFUSAL_REMOVED, "removed", pair.node->replica);
+    replica_on_refused(member, PEERS_REFUSAL_REMOVED, "removed", pair.node->replica);
+    group_run_ms(group, 3 * (uint64_t)WATCH_INTERVAL_MS);
+    struct replica_status status;
+    replica_read_status(pair.node->replica, &status);
+    assert_false(status.is_told_removed); /* a node with a quorum is a member */
 
     /* A node without a leader may have missed the addition of that node. */
     group_stop(group);
