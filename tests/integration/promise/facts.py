@@ -15,17 +15,19 @@ import noctua
 LIMIT_S = 60 * noctua.PATIENCE
 # The values of these labels name the version, a port, or whatever a probe or a request has met by chance.
 CHANGING_LABELS = {"version", "member", "code"}
+TYPES = ("text", "number", "boolean")
+# The story fills these lists, so chance never leaves them empty.
+FILLED_LISTS = ("services", "nodes", "regions", "moves", "rows", "runs", "steps", "gates")
 
 
 def of_json(value, path=""):
-    """Each key, and the type of its value. The elements of a list count as one, and have no types: which of their
-    values are null depends on chance, such as an election among the events."""
+    """Each key, and the type of its value. The elements of a list count as one."""
     if isinstance(value, dict):
         return {fact for key, inner in value.items()
                 for fact in {f"key {path}.{key}", *of_json(inner, f"{path}.{key}")}}
     if isinstance(value, list):
         return {fact for inner in value for fact in of_json(inner, f"{path}[]")}
-    if value is None or "[]" in path:
+    if value is None:
         return set()
     kind = "text" if isinstance(value, str) else "boolean" if isinstance(value, bool) else "number"
     return {f"{kind} {path}"}
@@ -140,20 +142,29 @@ def of_alarms(pages):
 
 
 def is_type(fact):
-    return fact.startswith(("text .", "number .", "boolean ."))
+    return fact.startswith(tuple(f"{kind} ." for kind in TYPES))
 
 
 def is_in_empty_list(source, fact, found):
-    """Whether the fact is a key inside a list that `found` has from the same source, but without elements."""
+    """Whether the fact is a key inside a list that `found` has from the same source, but without elements, and
+    that chance may have left empty."""
     lists = [fact[:match.start()] for match in re.finditer(r"\[\]", fact)] if fact.startswith("key ") else []
     own = {other for other_source, other in found if other_source == source}
-    return any(key in own and not any(other.startswith(f"{key}[]") for other in own) for key in lists)
+    empty = [key for key in lists if key in own and not any(other.startswith(f"{key}[]") for other in own)]
+    return any(key.rpartition(".")[2] not in FILLED_LISTS for key in empty)
+
+
+def is_null_in_list(source, fact, found):
+    """Whether the fact is the type of a value in a list, where `found` has no other type. Which values are null there
+    depends on chance, such as an election among the events."""
+    path = fact.partition(" ")[2]
+    return is_type(fact) and "[]" in path and not any((source, f"{kind} {path}") in found for kind in TYPES)
 
 
 def lost(old, new):
     """Of two sets of (source, fact). A command that ends differently prints another kind of document, and a missing
     alarm has no page. Their keys would only bury that one loss."""
-    missing = old - new
+    missing = {(source, fact) for source, fact in old - new if not is_null_in_list(source, fact, new)}
     differs = {source for source, fact in missing if re.fullmatch(r"exits with \d+|is open", fact)}
     return {(source, fact) for source, fact in missing
             if source not in differs or not (fact.startswith("key ") or is_type(fact))}

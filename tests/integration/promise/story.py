@@ -18,7 +18,7 @@ from side import EAST, FOLLOWER, LEADER, WEST, Side
 Loss = namedtuple("Loss", "stage source fact")
 
 SETTLES_WITHIN_S = 25 * noctua.PATIENCE
-LONG_CONFIRM = "10m"  # outlasts the story: no countdown ends, and no move is undone
+LONG_CONFIRM = f"{round(10 * noctua.PATIENCE)}m"  # outlasts the story: no countdown ends, and no move is undone
 SERVICES = ("nocturnal", "jobs", "shop")
 
 
@@ -83,8 +83,9 @@ class Story:
                  for path in self.paths for service in SERVICES for region in (EAST, WEST)}
         return [functools.partial(Side.fetch, name=name, path=path) for name in nodes for path in sorted(paths)]
 
-    def compare(self, alarm=None, nodes=(LEADER, FOLLOWER), has_quorum=True):
-        """Compares everything at this stage, which has been reached when the `alarm` is open."""
+    def compare(self, alarm=None, nodes=(LEADER, FOLLOWER), has_quorum=True, once=None):
+        """Compares everything at this stage, which has been reached when the `alarm` is open. `once` is a line of
+        CHANGING that succeeds only the first time at this stage, so it can't be asked again."""
         if alarm is not None:
             self.wait_for(lambda side: side.has_alarm(alarm), f"the alarm {alarm}")
         if not has_quorum:  # each command waits for its timeout, and none changes anything
@@ -93,6 +94,9 @@ class Story:
             return
         self.on_both(Side.lead)
         self.settle([Side.alarms, *self.fetches(nodes), *self.typings(script.READING)], 4)
+        self.settle([Side.alarms], 1)  # by now, the pages of a stage that was reached without an alarm have come
+        if once is not None:
+            self.act(once)
         self.settle(self.typings(script.CHANGING), 1)
 
     def compare_help(self):
@@ -148,6 +152,8 @@ class Story:
         self.on_both(lambda side: side.group.wait_for_active(WEST, 60))
         self.on_both(lambda side: side.names.update(active=WEST, standby=EAST))
         self.compare("moving")
+        self.wait_for(lambda side: side.has_alarm("move_stopped"), "the alarm move_stopped")
+        self.settle([Side.alarms], 1)
 
     def blocked(self):
         self.on_both(lambda side: side.world.remove_fault(side.world.faults()[0]["id"]))
@@ -172,7 +178,7 @@ class Story:
         self.on_both(lambda side: side.group.nodes[LEADER].terminate())
         self.act("noctuad recover --yes")
         self.on_both(start_alone)
-        self.compare("recovered", nodes=[LEADER])
+        self.compare("recovered", nodes=[LEADER], once="noctuactl resume-automation --reason test")
 
     def play(self):
         missing = script.forgotten(self.offered, self.known)

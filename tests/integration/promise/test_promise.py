@@ -88,12 +88,19 @@ def test_the_story_finds_what_a_release_has_broken(own_network, tmp_path):
 @pytest.mark.parametrize("read, old, new, lost", [
     (facts.of_documents, '{"a": [{"b": 1}]}', '{"a": [{"b": null, "c": 2}], "d": 3}', set()),
     (facts.of_documents, '{"a": [{"b": 1}]}', '{"a": [{"c": 1}]}', {"key .a[].b"}),
+    (facts.of_documents, '{"a": [{"b": 1}]}', '{"a": [{"b": "1"}]}', {"number .a[].b"}),
     (facts.of_documents, '{"a": 1}', '{"a": "1"}', {"number .a"}),
     (facts.of_documents, '{"a": 1}', '{"a": 1}\nDone.', {"prints nothing but JSON"}),
     (facts.of_metrics, 'a{gate="x"} 1\nb 1', 'a{gate="y"} 0', {"metric a{gate=x}", "metric b"}),
 ])
 def test_what_counts_as_a_loss(read, old, new, lost):
-    assert read(old) - read(new) == lost
+    old, new = ({("command", fact) for fact in read(text)} for text in (old, new))
+    assert {fact for _, fact in facts.lost(old, new)} == lost
+
+
+@pytest.mark.parametrize("name, is_chance", [("errors", True), ("services", False)])
+def test_only_some_lists_are_empty_by_chance(name, is_chance):
+    assert facts.is_in_empty_list("command", f"key .{name}[].b", {("command", f"key .{name}")}) == is_chance
 
 
 def test_a_command_cannot_be_forgotten():
