@@ -38,7 +38,7 @@ def paths(release):
         return output_of("git", "-C", noctua.ROOT, "grep", "-h", "-E", pattern, released.commit_of(release), "--",
                          *files)
 
-    listed = re.findall(r"^\| `(/.*?)`", lines(r"^\| `/", "docs/endpoints.md", "docs/topics/http.md"), re.M)
+    listed = re.findall(r"^\| `(/.*?)`", lines(r"^\| `/", "*/endpoints.md", "*/http.md"), re.M)
     source = lines("", "coordinator/api/http_routes.h", "coordinator/endpoints/paths.h")
     header = source.partition("#define HTTP_ROUTE_TABLE")[2].partition("\n\n")[0]
     routes = set(re.findall(r'"(\w+)"', header))

@@ -32,7 +32,7 @@ noctuactl plan nocturnal --shell
 noctuactl plan shop --to us-west-2
 noctuactl failover nocturnal --dry-run
 noctuactl failover nocturnal --to {standby} --reason test
-noctuactl failover nocturnal --to {standby} --skip vetoed --reason test --yes --dry-run
+noctuactl failover nocturnal --to {standby} --skip paused --reason test --yes --dry-run
 noctuactl failover nocturnal --to {standby} --reason test --yes --plan-hash 000000000000
 noctuactl switchover nocturnal --to {standby} --yes --dry-run
 noctuactl switchover shop --dry-run
@@ -95,7 +95,7 @@ noctuad recover --dry-run
 CHANGING = """
 noctuactl veto nocturnal --for 1h --reason test; noctuactl unveto nocturnal
 noctuactl pause nocturnal --reason test; noctuactl resume nocturnal
-noctuactl pause --all --for 1h --reason test; noctuactl resume --all --reason test
+noctuactl veto --all --for 1h --reason test; noctuactl unveto --all --reason test
 noctuactl maintenance {standby} nocturnal --for 1h --reason test; noctuactl unmaintenance {standby} nocturnal
 noctuactl alarm test n2 --for 1s
 noctuactl resume-automation --reason test

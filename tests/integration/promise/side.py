@@ -46,6 +46,7 @@ class Side:
         self.spec_level = spec_level
         self.names = {"spec": directory / "spec.yaml", "active": EAST, "standby": WEST, "run": 1}
         self.timeout = "20s"
+        self.stale_alarms = set()
         self.stack = contextlib.ExitStack()
 
     def start(self):
@@ -59,7 +60,7 @@ class Side:
         self.stack.callback(self.end_group)
         for node in self.group.nodes.values():
             node.program = self.version.noctuad
-        alarm = f"alarm: {{url: {self.receiver.url}/alarm, no_quorum_after: 1s}}"
+        alarm = f"alarm: {{url: {self.receiver.url}/alarm, no_quorum_after: 5s}}"
         self.group.make(heartbeat="200ms", election="3s", inspect="2s", more=alarm).start()
         self.group.wait_for_level(self.version.level)
 
@@ -86,10 +87,6 @@ class Side:
 
     def has_alarm(self, alarm):
         return any(page["alarm"] == alarm for page in facts.open_alarms(self.receiver.bodies("/alarm")))
-
-    def forget_pages(self):
-        """A node that is killed never resolves what it happened to have open."""
-        self.receiver.got.clear()
 
     def words_of(self, command, *more):
         """`more` is for noctuactl alone."""
@@ -127,4 +124,5 @@ class Side:
         return {(f"GET {path} at {name}", fact) for fact in facts.of_path(self.group.nodes[name], path)}
 
     def alarms(self):
-        return facts.of_alarms(self.receiver.bodies("/alarm"))
+        pages = self.receiver.bodies("/alarm")
+        return facts.of_alarms(page for page in pages if page["alarm"] not in self.stale_alarms)

@@ -37,6 +37,7 @@ class Story:
         self.paths = offered.paths(release)
         self.is_corrected = is_corrected
         self.stage = None
+        self.has_quorum = True
         self.losses = set()
         self.shown = set()  # every fact that the new version has shown so far
         self.in_empty_lists = set()  # losses
@@ -62,6 +63,8 @@ class Story:
         """Asks both sides, and asks again where they differ. A question is a function from a side to its facts."""
         end = None
         while questions:
+            if self.has_quorum:  # a busy machine may cause an election at any moment
+                self.on_both(Side.lead)
             answers = in_parallel(self.losses_of, questions, workers)
             end = end or time.monotonic() + SETTLES_WITHIN_S
             is_last = time.monotonic() > end
@@ -83,18 +86,16 @@ class Story:
                  for path in self.paths for service in SERVICES for region in (EAST, WEST)}
         return [functools.partial(Side.fetch, name=name, path=path) for name in nodes for path in sorted(paths)]
 
-    def compare(self, alarm=None, nodes=(LEADER, FOLLOWER), has_quorum=True, once=None):
+    def compare(self, alarm=None, nodes=(LEADER, FOLLOWER), once=None):
         """Compares everything at this stage, which has been reached when the `alarm` is open. `once` is a line of
         CHANGING that succeeds only the first time at this stage, so it can't be asked again."""
         if alarm is not None:
             self.wait_for(lambda side: side.has_alarm(alarm), f"the alarm {alarm}")
-        if not has_quorum:  # each command waits for its timeout, and none changes anything
+        if not self.has_quorum:  # each command waits for its timeout, and none changes anything
             self.settle([*self.typings(script.CHANGING), *self.typings(script.READING), *self.fetches(nodes)], 32)
             self.settle([Side.alarms], 1)
             return
-        self.on_both(Side.lead)
         self.settle([Side.alarms, *self.fetches(nodes), *self.typings(script.READING)], 4)
-        self.settle([Side.alarms], 1)  # by now, the pages of a stage that was reached without an alarm have come
         if once is not None:
             self.act(once)
         self.settle(self.typings(script.CHANGING), 1)
@@ -158,18 +159,19 @@ class Story:
     def blocked(self):
         self.on_both(lambda side: side.world.remove_fault(side.world.faults()[0]["id"]))
         self.on_both(lambda side: side.group.wait_for_end(90))
-        self.act("noctuactl veto --all --reason story")
+        self.act("noctuactl pause --all --reason story")
         self.apply_spec("2s")
         self.on_both(lambda side: side.world.region(f"{WEST}/http", "refuse"))
-        self.wait_for(lambda side: side.group.events("blocked"), "the veto blocks the failover")
-        self.compare()
+        self.compare("blocked")
 
     def no_quorum(self):
         self.on_both(lose_quorum)
-        self.compare("no_quorum", nodes=[LEADER], has_quorum=False)
+        self.has_quorum = False
+        self.compare("no_quorum", nodes=[LEADER])
 
     def recovery(self):
         """A release without `noctuad recover` can only get its nodes back."""
+        self.has_quorum = True
         self.on_both(lambda side: side.world.region(f"{WEST}/http", "up"))
         if not self.offers("noctuad recover"):
             self.on_both(regain_quorum)
@@ -207,19 +209,19 @@ def lose_quorum(side):
     for node in side.group.nodes.values():
         if node.name != LEADER:
             node.kill()
-    side.forget_pages()
+    # The last stage has compared these, and its commands have then ended and renewed them. Which of them the nodes had
+    # open when they were killed is chance.
+    side.stale_alarms = {"suspect", "blocked"}
     side.timeout = "2s"
     noctua.wait_until(lambda: not side.group.nodes[LEADER].is_ready(), 60, "the survivor misses the quorum")
 
 
 def regain_quorum(side):
-    side.forget_pages()
     side.timeout = "20s"
     side.group.revive()
     side.group.wait_for_health(60)
 
 
 def start_alone(side):
-    side.forget_pages()
     side.timeout = "20s"
     noctua.wait_until(side.group.nodes[LEADER].start().is_ready, 60, "the survivor leads")

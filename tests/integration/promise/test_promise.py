@@ -35,7 +35,7 @@ CORRECTIONS = [
         "That could send users to a region with stale data."),
     Correction(
         ["0.3.0", "0.3.0.2"],
-        r"\w+: alarm (suspect|moving): is the incident test/(suspect|moving)",
+        r"\w+: alarm (suspect|moving|blocked|move_stopped): is the incident test/\w+",
         "All services shared one incident for each alarm, so the outage of a second service paged nobody."),
     Correction(
         ["0.3.0.2"],
