@@ -5,6 +5,7 @@
 #include "test.h"
 
 static uv_loop_t loop;
+static struct replica_transport without_links;
 
 struct replica *made_replica_create(void) {
     struct replica *replica = calloc(1, sizeof *replica);
@@ -13,6 +14,7 @@ struct replica *made_replica_create(void) {
     assert_non_null(replica->state);
     state_init(replica->state);
     replica->clock = &clock_system;
+    replica->transport = &without_links;
     replica->feature_level = UINT32_MAX;
     replica->snapshot_threshold = REPLICA_SNAPSHOT_THRESHOLD;
     replica_writes_init(replica);
