@@ -131,6 +131,7 @@ networkPolicy: {enabled: true, peersFrom: [{ipBlock: {cidr: 10.0.0.0/8}}], httpF
 volume: {size: 5, storageClassName: gp3}
 work: {size: 50Gi}
 stopped: true
+ipv6: true
 resources: {requests: {cpu: 1, ephemeral-storage: 1Gi}, limits: null}
 podAnnotations: {a: b}
 priorityClassName: high
