@@ -36,8 +36,8 @@ static const struct released_mapping released[] = {
     {"spec.notify.*",
      {"", "slack statuspage email webhook page server from login " SEVERITY, "components delay"}},
     {"spec.services.*",
-     {"owner mode=observe|advise|auto home targets checks mongo dns policy objectives plan "
-      "capacity",
+     {("owner mode=observe|advise|auto home targets checks mongo dns policy objectives plan "
+       "capacity"),
       "runbooks notify", "before_switch backups", "public_url", "databases"}},
     {"spec.services.*.checks.*",
      {"url expect match interval timeout fall rise critical standby=up|skip keep_alive insecure ca "
