@@ -159,6 +159,7 @@ TEST(test_a_damaged_node_links_only_with_the_group_of_its_members) {
     struct replica *replica = group->nodes[(leader + 1) % 3].replica;
     struct peer_hello hello = {.numeric_id = 99};
     replica_fill_hello(&hello, group->nodes[leader].replica);
+    hello.last_log_index++; /* a new member has the entry that added it, which this node lacks */
     assert_int_equal(replica_check_hello(&hello, &(struct error){0}, replica), PEERS_REFUSAL_NONE);
     replica->trust = TRUST_DAMAGED;
     replica->state->incarnation = replica->loaded_incarnation = 0;
