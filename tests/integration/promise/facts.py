@@ -12,7 +12,7 @@ import termios
 
 import noctua
 
-LIMIT_S = 60 * noctua.PATIENCE
+LIMIT_S = 180  # without a quorum, `dns prepare` alone waits for 30 s
 # The values of these labels name the version, a port, or whatever a probe or a request has met by chance.
 CHANGING_LABELS = {"version", "member", "code"}
 TYPES = ("text", "number", "boolean")
@@ -56,7 +56,7 @@ def of_documents(text):
 
 def of_script(command, **where):
     done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace",
-                          timeout=LIMIT_S, check=False, **where)
+                          timeout=LIMIT_S * noctua.PATIENCE, check=False, **where)
     return {f"exits with {done.returncode}", *of_documents(done.stdout)}
 
 
@@ -79,7 +79,7 @@ def of_terminal(command, **where):
                 return process.poll() is not None or not has_input(terminal)
 
             try:
-                noctua.wait_until(has_ended_or_asked, 60, f"{command} ends")
+                noctua.wait_until(has_ended_or_asked, LIMIT_S, f"{command} ends")
             finally:
                 process.kill()
         if not has_input(terminal):
@@ -116,7 +116,7 @@ def first_event(reply):
 
 
 def of_path(node, path):
-    connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=LIMIT_S)
+    connection = http.client.HTTPConnection("127.0.0.1", node.http_port, timeout=LIMIT_S * noctua.PATIENCE)
     try:
         connection.request("GET", path, headers={"Last-Event-ID": "1"})
         reply = connection.getresponse()

@@ -5,8 +5,8 @@ A line runs in an empty directory. side.Side fills in the names in braces."""
 
 import re
 
-# These may run at the same time.
-READING = """
+# These need no leader, and may run at the same time.
+FOR_ANY_NODE = """
 noctuactl status
 noctuactl status --all
 noctuactl status --check
@@ -20,57 +20,18 @@ noctuactl watch --wait 1
 noctuactl history
 noctuactl history nocturnal --epoch 1 --limit 5
 noctuactl nodes
-noctuactl nodes add n9 --reason test
-noctuactl nodes remove n9 --reason test
-noctuactl nodes replace n8 n9 --reason test
-noctuactl nodes accept-regions --reason test
-noctuactl nodes prepare-stop n3 --wait 1
-noctuactl ready nocturnal
-noctuactl ready shop --to us-west-2
-noctuactl plan nocturnal
 noctuactl plan nocturnal --shell
-noctuactl plan shop --to us-west-2
-noctuactl failover nocturnal --dry-run
-noctuactl failover nocturnal --to {standby} --reason test
-noctuactl failover nocturnal --to {standby} --skip paused --reason test --yes --dry-run
-noctuactl failover nocturnal --to {standby} --reason test --yes --plan-hash 000000000000
-noctuactl switchover nocturnal --to {standby} --yes --dry-run
-noctuactl switchover shop --dry-run
-noctuactl evacuate {active} --reason test --dry-run
 noctuactl capacity shop
-noctuactl capacity shop --standby --dry-run
-noctuactl run shop
-noctuactl run shop careful --dry-run
 noctuactl runs
 noctuactl runs {run}
-noctuactl runs approve 999999
-noctuactl runs retry {run}
-noctuactl runs skip 999999 --reason test
-noctuactl runs abort 999999 --reason test
 noctuactl report
 noctuactl report nocturnal --since 1d
 noctuactl report nocturnal --move 2
-noctuactl adopt nocturnal --dry-run
-noctuactl adopt --all --dry-run
-noctuactl approve shop
-noctuactl approve --from {active} --dry-run
-noctuactl reject shop --reason test
-noctuactl cancel nocturnal --epoch 999 --reason test
-noctuactl repair nocturnal --reason test --dry-run
-noctuactl dns prepare nocturnal
-noctuactl mongo readmit shop 127.0.0.1:9 --dry-run
-noctuactl release nocturnal --step nosuch --reason test
-noctuactl release --service nocturnal --reason test --dry-run
-noctuactl transfer-leader n2
-noctuactl notify --test
-noctuactl selftest Z1234567890ABC --dry-run
 noctuactl spec validate {spec}
 noctuactl spec needs {spec}
-noctuactl spec apply {spec} --dry-run
 noctuactl spec get
 noctuactl spec diff {spec}
 noctuactl spec history
-noctuactl spec rollback --dry-run
 noctuactl spec schema
 noctuactl init new --node a,us-east-1,127.0.0.1 --node b,us-west-2,127.0.0.2 --node c,eu-west-1,127.0.0.3 --control none
 noctuactl pki init new; noctuactl pki issue user bob --role viewer --out bob; noctuactl pki revoke bob/user.pem
@@ -89,6 +50,49 @@ noctuad install nosuch.tar
 noctuad bootstrap
 noctuad join
 noctuad recover --dry-run
+"""
+
+# These may also run at the same time. Without a leader, the first two wait longest.
+FOR_THE_LEADER = """
+noctuactl dns prepare nocturnal
+noctuactl notify --test
+noctuactl nodes add n9 --reason test
+noctuactl nodes remove n9 --reason test
+noctuactl nodes replace n8 n9 --reason test
+noctuactl nodes accept-regions --reason test
+noctuactl nodes prepare-stop n3 --wait 1
+noctuactl ready nocturnal
+noctuactl ready shop --to us-west-2
+noctuactl plan nocturnal
+noctuactl plan shop --to us-west-2
+noctuactl failover nocturnal --dry-run
+noctuactl failover nocturnal --to {standby} --reason test
+noctuactl failover nocturnal --to {standby} --skip paused --reason test --yes --dry-run
+noctuactl failover nocturnal --to {standby} --reason test --yes --plan-hash 000000000000
+noctuactl switchover nocturnal --to {standby} --yes --dry-run
+noctuactl switchover shop --dry-run
+noctuactl evacuate {active} --reason test --dry-run
+noctuactl capacity shop --standby --dry-run
+noctuactl run shop
+noctuactl run shop careful --dry-run
+noctuactl runs approve 999999
+noctuactl runs retry {run}
+noctuactl runs skip 999999 --reason test
+noctuactl runs abort 999999 --reason test
+noctuactl adopt nocturnal --dry-run
+noctuactl adopt --all --dry-run
+noctuactl approve shop
+noctuactl approve --from {active} --dry-run
+noctuactl reject shop --reason test
+noctuactl cancel nocturnal --epoch 999 --reason test
+noctuactl repair nocturnal --reason test --dry-run
+noctuactl mongo readmit shop 127.0.0.1:9 --dry-run
+noctuactl release nocturnal --step nosuch --reason test
+noctuactl release --service nocturnal --reason test --dry-run
+noctuactl transfer-leader n2
+noctuactl selftest Z1234567890ABC --dry-run
+noctuactl spec apply {spec} --dry-run
+noctuactl spec rollback --dry-run
 """
 
 # These change the stage for a moment, so they run one after the other.
@@ -124,14 +128,14 @@ def is_offered(command, offered, known):
 
 def lines(text, offered, known):
     """The lines that the release understands, each as a list of commands."""
-    split = [line.split("; ") for line in text.strip().splitlines()]
+    split = [line.split("; ") for line in text.splitlines() if line]
     return [line for line in split if all(is_offered(command, offered, known) for command in line)]
 
 
 def typed(offered, known):
     """The names of the release's commands that some line types, each with the options that it gets."""
     found = {}
-    for line in lines(READING, offered, known) + lines(CHANGING, offered, known):
+    for line in lines(FOR_ANY_NODE + FOR_THE_LEADER + CHANGING, offered, known):
         for command in line:
             found.setdefault(name_of(command, known), set()).update(options_of(command))
     return found

@@ -16,6 +16,7 @@ Version = namedtuple("Version", "noctuad noctuactl level")
 
 EAST, WEST, _ = noctua.REGIONS
 LEADER, FOLLOWER = "n2", "n3"
+TIMEOUT = "20s"
 APP = "deployments/shop/app"
 # Only `nocturnal` fails and moves. The others bring the keys and metrics of a replica set, capacity, runs and a lease.
 OTHER_SERVICES = """  jobs:
@@ -45,7 +46,7 @@ class Side:
         self.directory = directory
         self.spec_level = spec_level
         self.names = {"spec": directory / "spec.yaml", "active": EAST, "standby": WEST, "run": 1}
-        self.timeout = "20s"
+        self.timeout = TIMEOUT
         self.stale_alarms = set()
         self.stack = contextlib.ExitStack()
 
@@ -88,12 +89,15 @@ class Side:
     def has_alarm(self, alarm):
         return any(page["alarm"] == alarm for page in facts.open_alarms(self.receiver.bodies("/alarm")))
 
+    def set_timeout(self, timeout):
+        self.timeout = timeout
+
     def words_of(self, command, *more):
         """`more` is for noctuactl alone."""
         program, *words = (word.format(**self.names) for word in command.split())
         if program == "noctuad":
             return [self.version.noctuad, "--config", self.group.nodes[LEADER].config, *words]
-        endpoints = ",".join(self.group.nodes[name].api for name in (LEADER, FOLLOWER, "n1"))
+        endpoints = ",".join(node.api for node in self.group.nodes.values() if node.running())
         return [self.version.noctuactl, "--endpoints", endpoints, "--tls", self.group.user("alice"),
                 "--timeout", self.timeout, *words, *more]
 

@@ -13,7 +13,7 @@ import facts
 import noctua
 import offered
 import script
-from side import EAST, FOLLOWER, LEADER, WEST, Side
+from side import EAST, FOLLOWER, LEADER, TIMEOUT, WEST, Side
 
 Loss = namedtuple("Loss", "stage source fact")
 
@@ -91,14 +91,18 @@ class Story:
         CHANGING that succeeds only the first time at this stage, so it can't be asked again."""
         if alarm is not None:
             self.wait_for(lambda side: side.has_alarm(alarm), f"the alarm {alarm}")
-        if not self.has_quorum:  # each command waits for its timeout, and none changes anything
-            self.settle([*self.typings(script.CHANGING), *self.typings(script.READING), *self.fetches(nodes)], 32)
-            self.settle([Side.alarms], 1)
+        self.settle([Side.alarms, *self.fetches(nodes), *self.typings(script.FOR_ANY_NODE)], 4)
+        if self.has_quorum:
+            self.settle(self.typings(script.FOR_THE_LEADER), 4)
+            if once is not None:
+                self.act(once)
+            self.settle(self.typings(script.CHANGING), 1)
             return
-        self.settle([Side.alarms, *self.fetches(nodes), *self.typings(script.READING)], 4)
-        if once is not None:
-            self.act(once)
-        self.settle(self.typings(script.CHANGING), 1)
+        # These only wait for their timeout. The others need a long one: if they ran out of time on both sides, the
+        # two versions would seem to agree.
+        self.on_both(lambda side: side.set_timeout("1s"))
+        self.settle(self.typings(script.FOR_THE_LEADER + script.CHANGING), 12)
+        self.on_both(lambda side: side.set_timeout(TIMEOUT))
 
     def compare_help(self):
         """An option that no line types must at least stay in the help."""
@@ -212,16 +216,13 @@ def lose_quorum(side):
     # The last stage has compared these, and its commands have then ended and renewed them. Which of them the nodes had
     # open when they were killed is chance.
     side.stale_alarms = {"suspect", "blocked"}
-    side.timeout = "2s"
     noctua.wait_until(lambda: not side.group.nodes[LEADER].is_ready(), 60, "the survivor misses the quorum")
 
 
 def regain_quorum(side):
-    side.timeout = "20s"
     side.group.revive()
     side.group.wait_for_health(60)
 
 
 def start_alone(side):
-    side.timeout = "20s"
     noctua.wait_until(side.group.nodes[LEADER].start().is_ready, 60, "the survivor leads")
