@@ -38,10 +38,14 @@ CORRECTIONS = [
         r"\w+: alarm (suspect|moving|blocked|move_stopped): is the incident test/\w+",
         "All services shared one incident for each alarm, so the outage of a second service paged nobody."),
     Correction(
-        ["0.3.0.2"],
+        ["0.3.0", "0.3.0.2"],
         r"no_quorum: noctuactl status nosuch: exits with 2.*",
         "A node without a quorum may lack the newest spec. It told a monitor that a running service didn't exist, "
         "with the exit status of a wrong command, and so hid the lost quorum."),
+    Correction(
+        ["0.3.0"],
+        r"no_quorum: noctuactl (status|explain|history|nodes).*: exits with 0.*",
+        "A monitor saw success while the group could move nothing, and took a node's old state for the present."),
 ]
 
 

@@ -76,8 +76,8 @@ def test_a_run_asks(group):
     again = group.ctl("run", "nocturnal", "careful", "--yes", check=False)
     assert again.returncode == 3 and "runs already" in again.stderr, again.stderr
     assert group.ctl("runs", "retry", number, check=False).returncode == 3
-    group.world.region("us-east-1", "status:503")
     group.ctl("pause", "nocturnal", "--reason", "only the run is of interest")
+    group.world.region("us-east-1", "status:503")
     assert group.ctl("runs", "approve", number, "--step", 2, check=False).returncode == 8
     group.ctl("runs", "approve", number, "--step", 1)
     noctua.wait_until(lambda: run(group)["phase"] == "asks", 20, "the check fails")
