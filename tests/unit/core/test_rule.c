@@ -600,3 +600,21 @@ TEST(test_a_region_without_votes_is_no_new_candidate) {
     assert_int_equal(rule_choose(&is, lacks), NORTH);
     assert_int_equal(lacks[WEST], REASON_UNSEEN);
 }
+
+/* --- the rows' words --- */
+
+TEST(test_a_row_of_a_later_version_has_a_general_name) {
+    assert_string_equal(rule_row_name(5), "no_dns");
+    assert_string_not_equal(rule_row_sentence(5), rule_row_sentence(6));
+    assert_string_equal(rule_row_name(99), "other");
+    assert_string_equal(rule_row_name(UINT32_MAX), "other");
+    assert_string_equal(rule_row_sentence(99), rule_row_sentence(UINT32_MAX));
+}
+
+TEST(test_two_rows_need_dns_only_after_fruitless_tries) {
+    for (uint32_t row = 0; row < RULE_LACK_ROW_LIMIT; row++) {
+        bool is_after_tries =
+            strncmp(rule_row_name(row), "no_dns_after_", strlen("no_dns_after_")) == 0;
+        assert_int_equal(rule_row_needs_dns_after_tries(row), is_after_tries);
+    }
+}

@@ -298,3 +298,17 @@ TEST(test_the_rule_learns_when_the_earlier_of_two_fruitless_cut_overs_ended, PLA
     assert_true(group->state->time_ms > earlier_ms);
     assert_int_equal(read_facts(group)->fruitless_ms, earlier_ms);
 }
+
+TEST(test_a_new_move_starts_from_the_active_region_although_users_are_behind, PLAY) {
+    struct group *group = play_open(0);
+    enum gate why_not[REGION_MAX];
+    struct situation is;
+    assert_int_equal(policy_choose_standby(group->state, &group->input, 0, why_not), WEST);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until(group, STEP_DNS);
+    assert_int_equal(group_service(group)->active, WEST);
+    assert_int_equal(read_facts(group)->users, EAST);
+    situation_read_without_move(group->state, &group->input, 0, &is);
+    assert_int_equal(is.users, WEST);
+    assert_int_equal(policy_choose_standby(group->state, &group->input, 0, why_not), EAST);
+}
