@@ -228,7 +228,7 @@ static void remove_last_node(struct group *group) {
         memcpy(nodes->nodes[n].region, state->nodes[n].region, NAME_SIZE);
         memcpy(nodes->nodes[n].storage, state->nodes[n].storage, sizeof state->nodes[n].storage);
     }
-    assert_int_equal(group_apply(group, command), CORE_OK);
+    assert_int_equal(group_do(group, command), CORE_OK);
 }
 
 TEST(test_removed_nodes_are_remembered_from_their_level_until_a_recovery, PLAY) {
