@@ -64,7 +64,7 @@ void database_merge_view(const struct state *state, const struct policy_input *i
     }
 }
 
-static struct database_finding find_in_view(const struct database_view *view, uint32_t to) {
+struct database_finding database_find_in_view(const struct database_view *view, uint32_t to) {
     static const struct database_reading unread = {.role = DATABASE_UNREAD};
     const struct database_reading *there = to < REGION_MAX ? &view->regions[to] : &unread;
     struct database_finding finding = {
@@ -80,25 +80,28 @@ static struct database_finding find_in_view(const struct database_view *view, ui
     return finding;
 }
 
-bool database_find(const struct state *state, const struct policy_input *input, uint32_t service,
+void database_find(const struct state *state, const struct policy_input *input, uint32_t service,
                    uint32_t to, struct database_finding ret[DATABASE_MAX]) {
-    bool is_read = true;
     memset(ret, 0, DATABASE_MAX * sizeof ret[0]);
     for (uint32_t d = 0; d < state->spec.services[service].database_count; d++) {
         struct database_view view;
         database_merge_view(state, input, service, d, &view);
-        ret[d] = find_in_view(&view, to);
-        is_read = is_read && view.is_read;
+        ret[d] = database_find_in_view(&view, to);
     }
-    return is_read;
 }
 
-static struct gate_reading read_lag(const struct spec_database *spec,
-                                    const struct database_finding *finding) {
-    bool passes =
-        finding->lag_ms <= spec->max_lag_ms && finding->lag_age_ms <= spec->max_lag_age_ms;
-    return (struct gate_reading){passes ? GATE_PASS : GATE_FAIL, finding->lag_ms, spec->max_lag_ms,
-                                 finding->lag_age_ms, spec->max_lag_age_ms};
+struct gate_reading database_read_lag_gate(const struct state *state, uint32_t service,
+                                           uint32_t database, uint32_t to,
+                                           const struct database_finding *finding) {
+    const struct spec_service *of_service = &state->spec.services[service];
+    const struct spec_database *spec = &of_service->databases[database];
+    /* Only the active region has held the lease, so no other region can have taken writes. */
+    bool has_all_writes = to == state->services[service].active && of_service->policy.lease_ms > 0;
+    uint64_t lag_ms = has_all_writes ? 0 : finding->lag_ms;
+    uint64_t age_ms = has_all_writes ? 0 : finding->lag_age_ms;
+    bool passes = lag_ms <= spec->max_lag_ms && age_ms <= spec->max_lag_age_ms;
+    return (struct gate_reading){passes ? GATE_PASS : GATE_FAIL, lag_ms, spec->max_lag_ms, age_ms,
+                                 spec->max_lag_age_ms};
 }
 
 static bool is_worse(const struct gate_reading *a, const struct gate_reading *b) {
@@ -118,18 +121,14 @@ static struct gate_reading all_pass(uint32_t count, uint32_t total) {
 void database_read_gates(const struct state *state, uint32_t service, uint32_t to,
                          const struct database_finding findings[DATABASE_MAX],
                          struct gate_reading gates[GATE_COUNT]) {
-    static const struct database_finding current = {.lag_ms = 0};
     const struct spec_service *spec = &state->spec.services[service];
-    /* Only the active region has held the lease, so no other region can have taken writes. */
-    bool has_all_writes = to == state->services[service].active && spec->policy.lease_ms > 0;
     uint32_t count = 0;
     for (uint32_t d = 0; d < spec->database_count; d++) {
-        struct gate_reading lag =
-            read_lag(&spec->databases[d], has_all_writes ? &current : &findings[d]);
+        struct gate_reading lag = database_read_lag_gate(state, service, d, to, &findings[d]);
         if (is_worse(&lag, &gates[GATE_REPLICATION_LAG])) {
             gates[GATE_REPLICATION_LAG] = lag;
         }
-        count += database_answers(findings[d].role) && !findings[d].has_obstacle;
+        count += database_can_be_promoted(&findings[d]);
         gates[GATE_DATABASE_TARGET] = all_pass(count, spec->database_count);
     }
 }

@@ -5,6 +5,7 @@ core_sources = files(
   'capacity.c',
   'clocks.c',
   'database.c',
+  'service_databases.c',
   'debts.c',
   'early_raise.c',
   'epoch.c',

@@ -299,7 +299,7 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
         view = &seen;
     }
     struct database_finding findings[DATABASE_MAX];
-    (void)database_find(state, input, service, to, findings);
+    database_find(state, input, service, to, findings);
     mongo_read_gates(&spec->mongo, view, to, gates);
     database_read_gates(state, service, to, findings, gates);
     if (mongo_is_old_side(s, view)) {

@@ -372,7 +372,7 @@ static struct command_decide *propose_move(struct policy_round *r, enum command_
     c->spec_index = r->state->spec_index;
     c->epoch = service->epoch + 1;
     gates_copy_for_log(c->gates, gates);
-    (void)database_find(r->state, r->input, s, to, c->databases);
+    database_find(r->state, r->input, s, to, c->databases);
     policy_merge_set_view(r->state, r->input, s, &c->mongo);
     if (policy_plan(r->state, s, EXECUTION_FAILOVER, to, 0, &c->mongo, &c->plan) != CORE_OK) {
         r->out->count--;

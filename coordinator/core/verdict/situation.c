@@ -15,6 +15,7 @@
 #include "core/pending.h"
 #include "core/promise.h"
 #include "core/rule.h"
+#include "core/service_databases.h"
 #include "plan_rules.h"
 #include "words.h"
 
@@ -43,8 +44,7 @@ struct reading {
     const struct service *s;
     const struct spec_service *spec;
     struct mongo_view view;
-    /* False if there is no reading of the replica set, or of one of the watched databases. */
-    bool knows_databases;
+    struct service_databases databases;
     bool zones_fail;
     bool is_step_of_run; /* a step of an open runbook run has ordered the last move */
 };
@@ -98,19 +98,32 @@ bool rule_needs_dns(const struct state *state, uint32_t service) {
 
 /* --- regions --- */
 
-/* Returns the reason why the replica set has no member to promote in the region, or REASON_NONE.
+/* Returns the reason why a database of this kind can't be promoted in the region, or REASON_NONE.
  * The gate `replication_lag` fails if the lag is above the limit, but also if the last measurement
- * is too old. An old measurement doesn't rule out the open move's destination, because that region
- * passed the gate when the move was decided. */
-static enum reason find_set_lack(const struct reading *r, uint32_t region, bool is_destination) {
-    struct gate_reading gates[GATE_COUNT];
-    const struct gate_reading *lag = &gates[GATE_REPLICATION_LAG];
-    mongo_read_gates(&r->spec->mongo, &r->view, region, gates);
-    if (gates[GATE_MONGO_MEMBER].result == GATE_FAIL) {
-        return REASON_NO_MEMBER;
+ * is too old. With `accepts_old_lag`, only the first counts. */
+static enum reason find_lack_of_kind(const struct reading *r, enum database_kind kind,
+                                     uint32_t region, bool accepts_old_lag) {
+    enum reason lack = REASON_NONE;
+    for (uint32_t d = 0; d < r->databases.count; d++) {
+        const struct database_in_region *there = &r->databases.each[d].regions[region];
+        if (r->databases.each[d].kind != kind) {
+            continue;
+        }
+        if (there->has_obstacle) {
+            return kind == DATABASE_KIND_SET ? REASON_NO_MEMBER : REASON_DATABASE;
+        }
+        bool is_only_old = there->lag.value <= there->lag.limit;
+        if (there->lag.result == GATE_FAIL && !(accepts_old_lag && is_only_old)) {
+            lack = REASON_LAG;
+        }
     }
-    return lag->result == GATE_FAIL && (!is_destination || lag->value > lag->limit) ? REASON_LAG
-                                                                                    : REASON_NONE;
+    return lack;
+}
+
+/* An old measurement of the replica set's lag doesn't rule out the open move's destination, because
+ * that region passed the gate when the move was decided. */
+static enum reason find_set_lack(const struct reading *r, uint32_t region, bool is_destination) {
+    return find_lack_of_kind(r, DATABASE_KIND_SET, region, is_destination);
 }
 
 /* Whether the move's runbook has failed, or ended long ago, and later readings still show no
@@ -138,8 +151,6 @@ static bool stays_read_only(const struct reading *r) {
  * Once a move has begun to promote them, only the result counts for its destination. */
 static enum reason find_watched_lack(const struct reading *r, uint32_t region,
                                      bool is_destination) {
-    struct gate_reading gates[GATE_COUNT] = {{.result = GATE_PASS}};
-    struct database_finding findings[DATABASE_MAX];
     if (is_destination && move_has_promoted(&r->s->execution)) {
         return stays_read_only(r) ? REASON_FAILED : REASON_NONE;
     }
@@ -147,12 +158,7 @@ static enum reason find_watched_lack(const struct reading *r, uint32_t region,
         service_failed_moves(r->state, r->service, region, read_time_ms(r)) >= PROMOTION_TRIES) {
         return REASON_FAILED;
     }
-    (void)database_find(r->state, r->input, r->service, region, findings);
-    database_read_gates(r->state, r->service, region, findings, gates);
-    if (gates[GATE_DATABASE_TARGET].result == GATE_FAIL) {
-        return REASON_DATABASE;
-    }
-    return gates[GATE_REPLICATION_LAG].result == GATE_FAIL ? REASON_LAG : REASON_NONE;
+    return find_lack_of_kind(r, DATABASE_KIND_WATCHED, region, false);
 }
 
 static enum reason find_database_lack(const struct reading *r, uint32_t region,
@@ -185,8 +191,8 @@ static enum reason find_failing_gate(const struct reading *r, uint32_t region,
     /* If there is no reading of a database, as just after an election, don't rule out the open
      * move's destination. A missing reading must never cause a move to be ended, undone or
      * redirected. */
-    return is_destination && !r->knows_databases ? REASON_NONE
-                                                 : find_database_lack(r, region, is_destination);
+    return is_destination && !r->databases.is_read ? REASON_NONE
+                                                   : find_database_lack(r, region, is_destination);
 }
 
 /* Returns the percentage of failed probes in the region, as the median of the nodes' reports. A
@@ -422,10 +428,10 @@ static void read_move(const struct reading *r, struct situation *is) {
                        (!step_is_ended(runbook->phase) ||
                         is->now_ms < runbook->ended_wall_ms + r->spec->policy.confirm_ms);
     enum reason lack = (may_restart ? find_set_lack : find_database_lack)(r, is->users, false);
-    is->cannot_return = move->has_promoted && r->knows_databases && lack != REASON_NONE;
+    is->cannot_return = move->has_promoted && r->databases.is_read && lack != REASON_NONE;
     const struct service_readings *readings = &r->input->readings[r->service];
     bool knows_dns = !readings->zones_are_unread || latch_leads_to(r, execution->to);
-    is->is_set_unread = !r->knows_databases;
+    is->is_set_unread = !r->databases.is_read;
     is->is_dns_unread = !knows_dns;
     is->approved = execution->approved_by[0] != '\0' ? execution->approved_to : is->approved;
 }
@@ -490,10 +496,7 @@ static void read_situation(const struct state *state, const struct policy_input 
                         .s = s,
                         .spec = &state->spec.services[service]};
     policy_merge_set_view(state, input, service, &r.view);
-    struct database_finding findings[DATABASE_MAX];
-    r.knows_databases = (!r.spec->mongo.used || r.view.facts.member_count > 0) &&
-                        database_find(state, input, service, NONE_INDEX, findings);
-
+    service_databases_read(state, input, service, &r.view, &r.databases);
     r.zones_fail = input->readings[service].zones_fail;
 
     memset(ret, 0, sizeof *ret);

@@ -334,7 +334,7 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     }
     ret->skipped_gates = skipped_gates;
     struct policy_input own_input;
-    (void)database_find(state, facts_policy_input(facts, &own_input), service, to, ret->databases);
+    database_find(state, facts_policy_input(facts, &own_input), service, to, ret->databases);
     store_set_view(facts, view, ret);
     ret->failing = read_gates(facts, service, to, false, skipped_gates, view, ret->gates);
     if (!execution_kind_moves(kind)) {

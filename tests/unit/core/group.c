@@ -122,7 +122,7 @@ struct command *group_new_move(struct group *group, const char *to, enum executi
     uint32_t region = spec_find_region(&group->state->spec, to);
     group->input.now_ms = group->now_ms;
     policy_merge_set_view(group->state, &group->input, 0, &move->mongo);
-    (void)database_find(group->state, &group->input, 0, region, move->databases);
+    database_find(group->state, &group->input, 0, region, move->databases);
     move->mongo.dead = group->dead;
     (void)TEXT_COPY(move->mongo.readmit, group->readmit == NULL ? "" : group->readmit);
     (void)policy_plan(group->state, 0, kind, region, 0, &move->mongo, &move->plan);

@@ -164,7 +164,7 @@ struct command *play_new_turn(struct group *group, uint32_t to) {
     group_report(group, EVERYBODY, seen);
     group->input.now_ms = group->now_ms;
     policy_merge_set_view(group->state, &group->input, 0, &c->mongo);
-    (void)database_find(group->state, &group->input, 0, to, c->databases);
+    database_find(group->state, &group->input, 0, to, c->databases);
     (void)policy_plan(group->state, 0, EXECUTION_FAILOVER, to, 0, &c->mongo, &c->plan);
     return command;
 }

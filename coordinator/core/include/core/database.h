@@ -62,16 +62,25 @@ static inline bool database_answers(enum database_role role) {
     return role >= DATABASE_CHANGING;
 }
 
+static inline bool database_can_be_promoted(const struct database_finding *finding) {
+    return database_answers(finding->role) && !finding->has_obstacle;
+}
+
 const char *database_role_text(enum database_role role);
 
 void database_merge_view(const struct state *state, const struct policy_input *input,
                          uint32_t service, uint32_t database, struct database_view *ret);
 
-/* Fills in a finding for each of the service's databases. `to` may be NONE_INDEX. Returns false if
- * some database hasn't been read at all, as just after an election. */
-bool database_find(const struct state *state, const struct policy_input *input, uint32_t service,
+/* `to` may be NONE_INDEX. */
+struct database_finding database_find_in_view(const struct database_view *view, uint32_t to);
+/* Fills in a finding for each of the service's databases. */
+void database_find(const struct state *state, const struct policy_input *input, uint32_t service,
                    uint32_t to, struct database_finding ret[DATABASE_MAX]);
 
+/* Returns the gate replication_lag for one database alone. */
+struct gate_reading database_read_lag_gate(const struct state *state, uint32_t service,
+                                           uint32_t database, uint32_t to,
+                                           const struct database_finding *finding);
 /* Sets the gates database_target and replication_lag, if the service has watched databases. The
  * second gate also covers the replica set, so it keeps a worse result that it already has. */
 void database_read_gates(const struct state *state, uint32_t service, uint32_t to,

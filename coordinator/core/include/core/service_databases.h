@@ -1,0 +1,43 @@
+/* One view of all databases that a move of a service promotes, whatever their kind: the replica set
+ * (core/mongo.h) and the watched databases (core/database.h). Use this view to ask where the
+ * primaries are, or whether a region's databases could take over.
+ *
+ * A replica set with `steer: none` isn't listed. Noctua promotes none of its members, so neither
+ * its primary's region nor its lag says anything about where the service can run. */
+#ifndef CORE_SERVICE_DATABASES_H
+#define CORE_SERVICE_DATABASES_H
+
+#include "core/database.h"
+#include "core/mongo.h"
+
+enum database_kind { DATABASE_KIND_SET, DATABASE_KIND_WATCHED };
+
+struct database_in_region {
+    enum database_role role;
+    /* The region has no member that could become primary, doesn't answer, or names an obstacle. */
+    bool has_obstacle;
+    /* The gate replication_lag, as this database alone would set it for a move to the region. */
+    struct gate_reading lag;
+};
+
+struct service_database {
+    enum database_kind kind;
+    const char *name;   /* a watched database's name in the spec; "" for the replica set */
+    uint32_t primaries; /* a bitmask of regions */
+    struct database_in_region regions[REGION_MAX];
+};
+
+struct service_databases {
+    uint32_t count;
+    struct service_database each[1 + DATABASE_MAX]; /* the replica set comes first */
+    /* False if some database has no reading at all, as just after an election. This includes a
+     * replica set that isn't listed. */
+    bool is_read;
+};
+
+/* `set` is the service's merged view of its replica set (policy_merge_set_view). */
+void service_databases_read(const struct state *state, const struct policy_input *input,
+                            uint32_t service, const struct mongo_view *set,
+                            struct service_databases *ret);
+
+#endif

@@ -1,0 +1,71 @@
+/* Builds one view of a service's replica set and watched databases (core/service_databases.h). */
+#include "core/service_databases.h"
+
+#include <string.h>
+
+#include "plan_rules.h"
+#include "core/policy.h"
+
+static enum database_role role_of_set(const struct mongo_view *set, uint32_t region) {
+    enum database_role role = set->facts.member_count > 0 ? DATABASE_UNKNOWN : DATABASE_UNREAD;
+    for (uint32_t i = 0; i < set->facts.member_count; i++) {
+        const struct mongo_member *member = &set->facts.members[i];
+        if (member->region == region && i == set->primary) {
+            return DATABASE_PRIMARY;
+        }
+        if (member->region == region && member->answers) {
+            role = DATABASE_STANDBY;
+        }
+    }
+    return role;
+}
+
+static void read_set(const struct state *state, uint32_t service, const struct mongo_view *set,
+                     struct service_database *ret) {
+    ret->kind = DATABASE_KIND_SET;
+    ret->name = "";
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        struct gate_reading gates[GATE_COUNT];
+        mongo_read_gates(&state->spec.services[service].mongo, set, r, gates);
+        ret->regions[r] = (struct database_in_region){
+            .role = role_of_set(set, r),
+            .has_obstacle = gates[GATE_MONGO_MEMBER].result == GATE_FAIL,
+            .lag = gates[GATE_REPLICATION_LAG],
+        };
+        if (ret->regions[r].role == DATABASE_PRIMARY) {
+            ret->primaries |= UINT32_C(1) << r;
+        }
+    }
+}
+
+static void read_watched(const struct state *state, uint32_t service, uint32_t database,
+                         const struct database_view *view, struct service_database *ret) {
+    ret->kind = DATABASE_KIND_WATCHED;
+    ret->name = state->spec.services[service].databases[database].name;
+    ret->primaries = view->primaries;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        struct database_finding finding = database_find_in_view(view, r);
+        ret->regions[r] = (struct database_in_region){
+            .role = finding.role,
+            .has_obstacle = !database_can_be_promoted(&finding),
+            .lag = database_read_lag_gate(state, service, database, r, &finding),
+        };
+    }
+}
+
+void service_databases_read(const struct state *state, const struct policy_input *input,
+                            uint32_t service, const struct mongo_view *set,
+                            struct service_databases *ret) {
+    const struct spec_service *spec = &state->spec.services[service];
+    memset(ret, 0, sizeof *ret);
+    ret->is_read = !spec->mongo.used || set->facts.member_count > 0;
+    if (spec_promotes(&spec->mongo)) {
+        read_set(state, service, set, &ret->each[ret->count++]);
+    }
+    for (uint32_t d = 0; d < spec->database_count; d++) {
+        struct database_view view;
+        database_merge_view(state, input, service, d, &view);
+        read_watched(state, service, d, &view, &ret->each[ret->count++]);
+        ret->is_read = ret->is_read && view.is_read;
+    }
+}
