@@ -21,10 +21,13 @@ static bool check_that_node_reads_targets(struct operator_request *request) {
     return !request->is_stale;
 }
 
-static const struct whereabouts *find(const struct operator_request *request, uint32_t service,
+/* Returns NULL while the service's targets or databases are still being read. */
+static const struct whereabouts *find(const struct operator_request *request,
+                                      const struct facts *facts, uint32_t service,
                                       bool wants_fresh) {
     const struct operator_calls *calls = &request->server->calls;
-    return calls->find_whereabouts(calls->context, service, wants_fresh);
+    const struct whereabouts *found = calls->find_whereabouts(calls->context, service, wants_fresh);
+    return adoption_awaits_readings(facts, service) ? NULL : found;
 }
 
 /* --- one service --- */
@@ -50,12 +53,12 @@ bool adoption_take_region(struct operator_request *request, const struct facts *
     /* Only a dry run needs fresh readings of the service's targets (DNS zones, replica set and
      * latch). The real `noctuactl adopt` uses the readings that its dry run showed to the person.
      * That is safe, because the adoption's steps read the targets again. */
-    const struct whereabouts *found = find(request, service, move->dry_run);
+    const struct whereabouts *found = find(request, facts, service, move->dry_run);
     if (found == NULL) {
         request_put_off(request, STILL_READING);
         return false;
     }
-    adoption_judge(facts->state, service, found, move->takes_back, &verdict);
+    adoption_judge(facts, service, found, move->takes_back, &verdict);
     /* If the targets don't show clearly where the service runs, a person can decide by naming the
      * region. If a target has a fence that another group of nodes wrote, the person must also skip
      * the gate `target_ready`. */
@@ -96,7 +99,7 @@ static void describe_plan(const struct facts *facts, uint32_t service,
     struct adoption_verdict verdict;
     struct move_preview preview;
     char skips[CONCERN_TEXT_SIZE], why[CONCERN_TEXT_SIZE] = "";
-    adoption_judge(facts->state, service, found, takes_back, &verdict);
+    adoption_judge(facts, service, found, takes_back, &verdict);
     document_set(row, "found", document_text(verdict.found));
     if (verdict.kind != ADOPTION_CLEAR) {
         set_state(row, "skipped", verdict.why, verdict.command);
@@ -133,7 +136,7 @@ static json_t *describe_service(const struct operator_request *request, const st
     document_set(row, "was", document_text(s->before.active));
     if (is_to_be_planned(s)) {
         bool takes_back = text_equal(request->message->query->what, "taking-back");
-        describe_plan(facts, service, find(request, service, false), takes_back, row);
+        describe_plan(facts, service, find(request, facts, service, false), takes_back, row);
     } else if (execution_is_open(&s->execution)) {
         set_state(row, "waits", "", "");
         document_set(row, "to", document_region(facts->state, s->execution.to));
@@ -152,7 +155,7 @@ void operator_adoption_answer(struct operator_request *request, const struct fac
         return;
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        if (is_to_be_planned(&state->services[s]) && find(request, s, true) == NULL) {
+        if (is_to_be_planned(&state->services[s]) && find(request, facts, s, true) == NULL) {
             is_complete = false;
         }
     }

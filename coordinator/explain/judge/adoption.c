@@ -8,47 +8,69 @@
 
 #include "base/text.h"
 #include "explain/concern.h"
+#include "explain/databases.h"
 #include "explain/open_facts.h"
 #include "explain/operation.h"
 #include "explain/words.h"
 
 /* A clue is what one source shows about the region that serves a service. There is one clue for
- * each DNS zone, and one each from the replica set, the name servers and the latch. */
-#define CLUE_MAX (ZONE_MAX + 3)
+ * each DNS zone and each watched database, and one each from the replica set, the name servers and
+ * the latch. */
+#define CLUE_MAX (ZONE_MAX + DATABASE_MAX + 3)
 
-/* What each source (a DNS zone, the name servers, the latch or the replica set) shows about the
- * region that serves a service. Each source gives one "clue" in the array `at`, which is sorted by
- * importance. The replica set comes first, because it shows where the service's data is written. */
+/* All clues about one service. The array `at` is sorted by importance. The databases come first,
+ * because they show where the service's data is written. */
 struct clues {
     const struct state *state;
     uint32_t service;
     const struct whereabouts *found;
     uint32_t allowed; /* the regions in which the service may run, as bits */
+    struct clue watched[DATABASE_MAX];
     uint32_t count;
     struct named_clue {
         const struct clue *clue;
+        /* The clue may contradict the others, but never settles a doubt that they leave. A watched
+         * database has no fence, so its primary may be an old one that has come back. */
+        bool is_unfenced;
         char name[NAME_SIZE + 16];
     } at[CLUE_MAX];
 };
 
-static void add_clue(struct clues *clues, const struct clue *clue, const char *name,
-                     const char *zone) {
+static struct named_clue *add_clue(struct clues *clues, const struct clue *clue, const char *name,
+                                   const char *zone) {
     assert(clues->count < CLUE_MAX);
     struct named_clue *added = &clues->at[clues->count++];
     added->clue = clue;
     (void)TEXT_APPEND(added->name, "%s%s%.64s", name, zone[0] == '\0' ? "" : " in ", zone);
+    return added;
 }
 
-static void list_clues(struct clues *clues) {
+/* A watched database without a primary gives no clue. */
+static void add_database_clues(struct clues *clues, const struct service_databases *databases) {
+    uint32_t watched_count = 0;
+    for (uint32_t d = 0; d < databases->count; d++) {
+        const struct service_database *database = &databases->each[d];
+        if (database->kind == DATABASE_KIND_SET) {
+            /* The finder's own reading of the set is newer than the reports, and has the fence. */
+            add_clue(clues, &clues->found->set, "primary", "");
+        } else if (database->primaries != 0) {
+            struct clue *clue = &clues->watched[watched_count++];
+            *clue = (struct clue){.is_read = true, .regions = database->primaries};
+            struct named_clue *added = add_clue(clues, clue, "primary of ", "");
+            (void)TEXT_APPEND(added->name, "%s", database->name);
+            added->is_unfenced = true;
+        }
+    }
+}
+
+static void list_clues(struct clues *clues, const struct service_databases *databases) {
     const struct spec *spec = &clues->state->spec;
     const struct spec_service *service = &spec->services[clues->service];
     const struct whereabouts *found = clues->found;
     for (uint32_t r = 0; r < spec->region_count; r++) {
         clues->allowed |= spec_may_serve(spec, clues->service, r) ? region_bit(r) : 0;
     }
-    if (spec_promotes(&service->mongo)) {
-        add_clue(clues, &found->set, "primary", "");
-    }
+    add_database_clues(clues, databases);
     if (found->answers.regions != CLUE_ANY_REGION) {
         add_clue(clues, &found->answers,
                  found->answers_may_be_old ? "name servers (perhaps out of date)" : "name servers",
@@ -85,7 +107,7 @@ static void say_clue(const struct clues *clues, const struct named_clue *named,
     }
 }
 
-/* Returns the region that best fits the clues, which are what DNS, the latch and the replica set
+/* Returns the region that best fits the clues, which are what DNS, the latch and the databases
  * show about where the service runs. Each clue, in order of importance, narrows the choice, but a
  * clue that would leave no region is ignored. If several regions remain, prefers `remembered`, the
  * active region before the group was recovered, and then the service's home region. */
@@ -216,15 +238,21 @@ static void find_doubt(const struct clues *clues, uint32_t remembered,
     const struct spec_service *spec = &clues->state->spec.services[clues->service];
     const struct named_clue *trouble = find_trouble(clues);
     bool awaits = service_awaits_adoption(s);
+    uint32_t proven = clues->allowed, proof_count = 0;
+    for (uint32_t i = 0; i < clues->count; i++) {
+        if (!clues->at[i].is_unfenced) {
+            proven &= clues->at[i].clue->regions;
+            proof_count++;
+        }
+    }
     /* Even if DNS doesn't show where users go, accept the region that was active before the
      * recovery (`remembered`) if other sources, such as the replica set or the latch, rule out all
      * other regions. */
-    bool is_confirmed =
-        verdict->fitting != clues->allowed && verdict->fitting == region_bit(remembered);
+    bool is_confirmed = proven != clues->allowed && proven == region_bit(remembered);
     /* Any copy of the state may be stale, so it never chooses between regions that the clues leave
      * open. For a first adoption without any clue, the spec's `home` is the person's word. */
-    bool is_open = (verdict->fitting & (verdict->fitting - 1)) != 0;
-    bool is_shown = clues->count == 0 || users_are_found(clues) || is_confirmed;
+    bool is_open = (proven & (proven - 1)) != 0;
+    bool is_shown = proof_count == 0 || users_are_found(clues) || is_confirmed;
     if (verdict->fitting == 0) {
         concern_say(verdict->why, "its targets don't agree on a region");
     } else if (!is_shown || (awaits && is_open)) {
@@ -254,12 +282,33 @@ static void find_doubt(const struct clues *clues, uint32_t remembered,
                        : "Make sure that they all lead to one region, and name it");
 }
 
-void adoption_judge(const struct state *state, uint32_t service, const struct whereabouts *found,
+bool adoption_awaits_readings(const struct facts *facts, uint32_t service) {
+    struct service_databases databases;
+    facts_view_databases(facts, service, &databases);
+    for (uint32_t d = 0; d < databases.count; d++) {
+        const struct service_database *database = &databases.each[d];
+        if (database->kind != DATABASE_KIND_WATCHED || database->primaries != 0) {
+            continue;
+        }
+        for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
+            if (database->regions[r].role == DATABASE_UNREAD &&
+                spec_may_serve(&facts->state->spec, service, r)) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+void adoption_judge(const struct facts *facts, uint32_t service, const struct whereabouts *found,
                     bool takes_back, struct adoption_verdict *ret) {
+    const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     struct clues clues = {.state = state, .service = service, .found = found};
     uint32_t remembered = spec_find_region(&state->spec, s->before.active);
-    list_clues(&clues);
+    struct service_databases databases;
+    facts_view_databases(facts, service, &databases);
+    list_clues(&clues, &databases);
     *ret = (struct adoption_verdict){.fitting = clues.allowed,
                                      .region = choose_region(&clues, remembered)};
     for (uint32_t i = clues.count; i-- > 0;) {

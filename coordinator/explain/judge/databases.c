@@ -11,6 +11,15 @@ void facts_view_database(const struct facts *facts, uint32_t service, uint32_t d
     database_merge_view(facts->state, facts_policy_input(facts, &own), service, database, ret);
 }
 
+void facts_view_databases(const struct facts *facts, uint32_t service,
+                          struct service_databases *ret) {
+    struct policy_input own;
+    const struct policy_input *input = facts_policy_input(facts, &own);
+    struct mongo_view set;
+    policy_merge_set_view(facts->state, input, service, &set);
+    service_databases_read(facts->state, input, service, &set, ret);
+}
+
 void database_say_role(const struct facts *facts, uint32_t service, uint32_t database,
                        uint32_t region, const struct database_reading *reading,
                        char text[CONCERN_TEXT_SIZE]) {

@@ -10,6 +10,7 @@ import postgres
 import pytest
 from conftest import running_group, serve
 from postgres import EAST, WEST
+from test_adopt_all import restore, started
 
 SPEC = """    databases:
       ledger: {program: db.sh, interval: 1s, timeout: 2s}
@@ -29,18 +30,19 @@ def write_scripts(group, **scripts):
         (group.directory / "new").rename(group.directory / {"east": EAST, "west": WEST}.get(name, name))
 
 
+def install_program(group):
+    program = group.directory / "bin" / "db.sh"
+    program.parent.mkdir(mode=0o755)
+    program.write_text(PROGRAM.format(group.directory))
+    program.chmod(0o755)
+    write_scripts(group, east=PRIMARY, west=STANDBY, promote="true")
+    for node in group.nodes.values():
+        node.write_config(more=f"programs: {program.parent}")
+
+
 @pytest.fixture
 def group(tmp_path, world):
-    def prepare(group):
-        program = group.directory / "bin" / "db.sh"
-        program.parent.mkdir(mode=0o755)
-        program.write_text(PROGRAM.format(group.directory))
-        program.chmod(0o755)
-        write_scripts(group, east=PRIMARY, west=STANDBY, promote="true")
-        for node in group.nodes.values():
-            node.write_config(more=f"programs: {program.parent}")
-
-    with running_group(tmp_path / "group", world, prepare) as group:
+    with running_group(tmp_path / "group", world, install_program) as group:
         group.wait_for_level()
         serve(group, extra=SPEC)
         wait_for_row(group, WEST, lambda row: row["lag_ms"] == 0)
@@ -184,3 +186,27 @@ def test_the_manuals_program_for_plain_postgresql(own_network, tmp_path):
     postgres.query(ports[WEST], "select pg_promote()")
     assert read(WEST)["role"] == "primary"
     west.kill()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("east, west, found", [
+    (STANDBY, f"sleep 1.5; {PRIMARY}", WEST),
+    ("exit 1", PRIMARY, WEST),
+    (PRIMARY, STANDBY, EAST),
+], ids=["promoted", "promoted-beside-a-dead-home", "at-home"])
+def test_a_restored_group_adopts_only_where_records_and_primary_agree(tmp_path, world, east, west, found):
+    """The records still lead to the east. In the first case, the command comes before the first reading of the west."""
+    with started(tmp_path, world, prepare=install_program) as group:
+        serve(group, extra=SPEC)
+        group.ctl("backup", tmp_path / "backup")
+        write_scripts(group, east=east, west=west)
+        restore(group, tmp_path / "backup")
+        said = group.ctl("adopt", "--all", "--yes", check=False, timeout=90)
+        words = " ".join((said.stdout + said.stderr).split())
+        assert f"records: {EAST}; primary of ledger: {found}" in words
+        if found == EAST:
+            assert said.returncode == 0
+        else:
+            assert said.returncode == 6 and f"--to {WEST}" in words and group.service()["active"] is None
+            group.ctl("adopt", "nocturnal", "--to", WEST, "--yes")
+        group.wait_for_active(found)

@@ -77,7 +77,7 @@ void loss_adopt(struct sim_node *leader, const struct facts *facts, uint32_t ser
     if (found == NULL) {
         return;
     }
-    adoption_judge(facts->state, service, found, false, &verdict);
+    adoption_judge(facts, service, found, false, &verdict);
     sim_say(sim, "operator", "adopt svc%u (%s): %s", service + 1, verdict.found, verdict.why);
     bool is_clear = verdict.kind == ADOPTION_CLEAR;
     if (is_clear) {

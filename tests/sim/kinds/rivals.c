@@ -239,7 +239,7 @@ static bool plan(struct sim_node *leader, const struct facts *facts, uint32_t s,
     if (found == NULL) {
         return false;
     }
-    adoption_judge(facts->state, s, found, true, &verdict);
+    adoption_judge(facts, s, found, true, &verdict);
     uint32_t skip = verdict.kind == ADOPTION_OF_STRANGER ? GATE_BIT(GATE_TARGET_READY) : 0;
     if (verdict.kind == ADOPTION_OVERTAKEN ||
         preview_move(facts, s, EXECUTION_ADOPT, verdict.region, skip, ret) != CORE_OK) {

@@ -40,9 +40,15 @@ static void open_with(uint32_t zone, uint32_t answers, uint32_t latch, uint32_t 
                                  .doubtful_zones = zone == UNREAD};
 }
 
+static void judge(bool takes_back) {
+    group.input.now_ms = group.now_ms;
+    const struct facts facts = {.state = group.state, .policy = &group.input};
+    adoption_judge(&facts, 0, &found, takes_back, &verdict);
+}
+
 /* `words` is "" for a clear verdict. */
 static void expect(uint32_t region, const char *words) {
-    adoption_judge(group.state, 0, &found, false, &verdict);
+    judge(false);
     if (verdict.region != region || (verdict.kind == ADOPTION_CLEAR) != (words[0] == '\0') ||
         strstr(verdict.why, words) == NULL) {
         fail_msg("%s: region %u, '%s'", verdict.found, verdict.region, verdict.why);
@@ -113,7 +119,7 @@ TEST(a_service_that_was_given_up_is_only_taken_back_on_purpose) {
     group.state->services[0].successor = 300;
     eid_format(eid, "nocturnal", 300, 7, 0);
     fence_format(found.zones[0].fence, group.state->cluster, eid);
-    adoption_judge(group.state, 0, &found, true, &verdict);
+    judge(true);
     assert_true(verdict.kind == ADOPTION_CLEAR && verdict.region == WEST);
     expect(WEST, "a newer group has taken it over");
     assert_non_null(strstr(verdict.command, "--take-back"));
@@ -148,5 +154,33 @@ TEST(a_stranger_is_named_at_any_target) {
         fence_format_void(found.latch.fence, group.state->cluster, eid);
         expect(EAST, eid);
         assert_int_equal(strstr(verdict.command, "--skip target_ready") != NULL, incarnation < 200);
+    }
+}
+
+TEST(a_watched_primary_contradicts_the_records_but_settles_no_doubt) {
+    static const struct {
+        uint32_t zone, primaries, region;
+        const char *words;
+    } cases[] = {
+        {E, W, WEST, "don't agree"},
+        {W, W, WEST, ""},
+        {E, E | W, EAST, ""},
+        {E, 0, EAST, ""},
+        {LACKING, E, EAST, "nothing shows"},
+        {LACKING, W, WEST, "nothing shows"},
+        {UNREAD, E, EAST, "nothing shows"},
+        {E | W, E, EAST, "nothing shows"},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(cases); i++) {
+        open_with(cases[i].zone, UNREAD, LACKING, LACKING);
+        struct spec_service *spec = &group.state->spec.services[0];
+        spec->databases[spec->database_count++] =
+            (struct spec_database){"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
+        for (uint32_t r = EAST; r <= WEST; r++) {
+            bool is_primary = (cases[i].primaries & BIT(r)) != 0;
+            group.database[r].role = is_primary ? DATABASE_PRIMARY : DATABASE_UNKNOWN;
+        }
+        group_report(&group, EVERYBODY, all_up);
+        expect(cases[i].region, cases[i].words);
     }
 }

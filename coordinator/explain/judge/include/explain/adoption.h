@@ -1,5 +1,5 @@
 /* Decides in which region a service should be adopted, and reports the progress of adoptions. The
- * decision rests on clues: what the leader has read from the service's zones, latch, replica set
+ * decision rests on clues: what the leader has read from the service's zones, latch, databases
  * and name servers about the region that serves it (core/adoption.h). */
 #ifndef EXPLAIN_ADOPTION_H
 #define EXPLAIN_ADOPTION_H
@@ -27,8 +27,8 @@ struct adoption_verdict {
     /* The region in which to adopt the service. If Noctua can't decide by itself (`kind` isn't
      * ADOPTION_CLEAR), this region is only a suggestion. */
     uint32_t region;
-    /* A text that lists which region the DNS records, the name servers, the latch and the replica
-     * set each point to, such as "records: us-west-2; primary: us-west-2". */
+    /* A text that lists which region the DNS records, the name servers, the latch and the
+     * databases each point to, such as "records: us-west-2; primary: us-west-2". */
     char found[CONCERN_TEXT_SIZE];
     /* Unless `kind` is ADOPTION_CLEAR, `why` says why Noctua can't decide by itself, and `command`
      * is the command with which a person can decide. `command` is "" if there is no such
@@ -36,10 +36,15 @@ struct adoption_verdict {
     char why[CONCERN_TEXT_SIZE], command[ADVICE_SIZE];
 };
 
+/* Whether a watched database has shown no primary so far, and its first reading in some region is
+ * still under way. That lasts at most as long as the database's `timeout`. */
+bool adoption_awaits_readings(const struct facts *facts, uint32_t service);
+
 /* Decides in which region the service should be adopted. `found` has what the leader has read from
- * DNS, the latch and the replica set about where the service runs. `takes_back` is true if the
- * person wants the service even if a newer group has taken it over. */
-void adoption_judge(const struct state *state, uint32_t service, const struct whereabouts *found,
+ * DNS, the latch and the replica set about where the service runs; the roles of watched databases
+ * come from `facts`. `takes_back` is true if the person wants the service even if a newer group has
+ * taken it over. */
+void adoption_judge(const struct facts *facts, uint32_t service, const struct whereabouts *found,
                     bool takes_back, struct adoption_verdict *ret);
 
 /* Returns {services: [{name, epoch, state, why, command}]}, with a row for each service whose open

@@ -2,6 +2,7 @@
 #ifndef EXPLAIN_DATABASES_H
 #define EXPLAIN_DATABASES_H
 
+#include "core/service_databases.h"
 #include "explain/concern.h"
 #include "explain/facts.h"
 
@@ -30,5 +31,9 @@ bool databases_may_lose(enum execution_kind kind, const struct gate_reading gate
                         uint64_t *ret_ms);
 /* The same for a move that has ended. One that has changed nothing has lost nothing. */
 bool databases_may_have_lost(const struct move *move, uint64_t *ret_ms);
+
+/* The one view of the service's replica set and watched databases. */
+void facts_view_databases(const struct facts *facts, uint32_t service,
+                          struct service_databases *ret);
 
 #endif
