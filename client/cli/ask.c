@@ -116,7 +116,8 @@ json_t *answer_take_document(struct answer answer, int *ret_status) {
 void answer_show(const struct options *options, const struct answer *answer, view_function view) {
     json_t *document = json_incref(answer->document);
     bool failed = answer->status != EXIT_DONE;
-    if (document == NULL && !failed && options->output != OUTPUT_TABLE) {
+    bool has_result = !failed || options->more_keys != NULL;
+    if (document == NULL && has_result && options->output != OUTPUT_TABLE) {
         document = json_pack("{ss}", "message", answer->message);
     }
     if (document != NULL && !options->hides_document) {

@@ -15,8 +15,8 @@ enum serving {
     /* The MongoDB primary has left the region and can't return. But the region passes all its
      * checks, and needs neither a lease nor a runbook to serve with a primary elsewhere. */
     SERVES_FROM_AFAR = 2,
-    /* The region counts as dead, but may have been voted down by chance, or may still be starting.
-     * This doubt ends at `certain_ms`. */
+    /* The region counts as dead, but may have been voted down by chance because it had errors
+     * before (`had_errors`), or may still be starting. This doubt ends at `certain_ms`. */
     SEEMS_DEAD = 4,
     /* The region is dead beyond doubt, or can't serve because its database can't return. */
     IS_GONE = 8,
@@ -139,7 +139,7 @@ bool has_copies(const struct judging *j, uint32_t r);
  * because that step has its own timeout, which stops a switchover. */
 bool is_overdue(const struct judging *j, uint32_t r);
 /* Whether the region is overdue, and doesn't have all its copies. */
-bool lacks_copies(const struct judging *j, uint32_t r);
+bool are_copies_overdue(const struct judging *j, uint32_t r);
 /* Whether the region is a cold standby (scaled to zero) that still has time to start, or hasn't yet
  * been asked to start. */
 bool is_starting(const struct judging *j, uint32_t r);

@@ -42,7 +42,7 @@ bool is_overdue(const struct judging *j, uint32_t r) {
     return due_ms != 0 && is->now_ms >= due_ms && !stops_itself;
 }
 
-bool lacks_copies(const struct judging *j, uint32_t r) {
+bool are_copies_overdue(const struct judging *j, uint32_t r) {
     return is_overdue(j, r) && !has_copies(j, r);
 }
 

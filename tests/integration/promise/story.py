@@ -138,8 +138,9 @@ class Story:
         for service in SERVICES:
             self.act(f"noctuactl adopt {service} --yes --wait 60")
             self.on_both(lambda side: side.group.wait_for_health(60, service))
-        if self.offers("noctuactl run"):
-            self.act("noctuactl run shop careful --yes")
+        start_run = "noctuactl run shop careful --yes"
+        if self.offers(start_run):
+            self.act(start_run)
             self.on_both(note_run)
         self.compare()
 
@@ -157,8 +158,9 @@ class Story:
         self.on_both(lambda side: side.group.wait_for_active(WEST, 60))
         self.on_both(lambda side: side.names.update(active=WEST, standby=EAST))
         self.compare("moving")
-        self.wait_for(lambda side: side.has_alarm("move_stopped"), "the alarm move_stopped")
-        self.settle([Side.alarms], 1)
+        if self.sides[0].version.level > 1:  # release 0.3.0 has no alarm for a step that only waits
+            self.wait_for(lambda side: side.has_alarm("move_stopped"), "the alarm move_stopped")
+            self.settle([Side.alarms], 1)
 
     def blocked(self):
         self.on_both(lambda side: side.world.remove_fault(side.world.faults()[0]["id"]))
