@@ -81,9 +81,9 @@ model: ## every reachable state of the protocol's models; NAME=move-no-burn TRAC
 test: ## every part of the product, in some minutes: format, unit, simulator, integration
 	@tests/run
 
-test-all: ## about 40 minutes: slow tests, linters, coverage, sanitizers and the package
+test-all: ## about 20 minutes: slow tests, linters, coverage, sanitizers and the package
 	@tests/run --rest
-test-long: ## what doesn't fit into CI, about an hour: older releases, the image, long simulations, the models, a fresh Debian 13
+test-long: ## what doesn't fit into CI, about an hour: real servers, older releases, the image, long simulations, the models, a fresh Debian 13
 	@tests/run --long
 
 test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, some minutes; installs them from conda-forge, and mongosh from npm; LONG=1 adds the Terraform module, with the AWS provider (1.3 GB)

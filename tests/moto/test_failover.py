@@ -54,6 +54,7 @@ def account_of(moto, role):
     return account
 
 
+@pytest.mark.in_ci
 def test_a_failover_into_another_account_and_back_to_standby(moto, nodes):
     def sizes_of_standby():
         group, = other.call("autoscaling", "describe_auto_scaling_groups", "us-west-2")["AutoScalingGroups"]

@@ -97,6 +97,7 @@ def test_region_that_is_left_is_up(bare_group, tmp_path):
 
 
 @pytest.mark.real
+@pytest.mark.in_ci
 def test_region_dies(moving, replica_set, writer, world):
     """Case b: the region of the primary dies with everything in it, a majority lives."""
     writer.wait_for_more()

@@ -133,6 +133,7 @@ def test_no_process_outlives_a_killed_demo_without_namespaces(tmp_path):
 
 @pytest.mark.slow
 @pytest.mark.real
+@pytest.mark.in_ci
 def test_the_demo_of_postgresql(tmp_path):
     with running_demo(tmp_path, DNS="", DB="postgres", KEEP="1") as demo:
         screen = demo.screen_with("Press Enter")

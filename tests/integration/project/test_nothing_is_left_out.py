@@ -45,8 +45,8 @@ def release_commands():
 
 @pytest.mark.slow
 def test_every_integration_test_is_run():
-    """CI or the stage `releases` runs each test that needs no real mongod. Of the others, CI runs those that are marked
-    `real`."""
+    """CI or the stage `releases` runs each test that needs no real mongod. Of the others, the stage `real` runs those
+    that are marked `real`."""
     def simulated(tests):
         return functions(test for test in tests if not NO_MONGOD.search(test))
 

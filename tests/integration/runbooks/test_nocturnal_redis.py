@@ -59,6 +59,7 @@ def test_the_status_that_noctua_reads(scene):
     assert "Connection refused" in scene.run(f"status {EAST}", "", status=1)
 
 
+@pytest.mark.in_ci
 def test_a_failover_writes_restarts_and_the_way_home(scene, tmp_path):
     east, west = scene.east, scene.west
     west.cut_off(east)
