@@ -83,10 +83,10 @@ test: ## every part of the product, in some minutes: format, unit, simulator, in
 
 test-all: ## about 20 minutes: slow tests, linters, coverage, sanitizers and the package
 	@tests/run --rest
-test-long: ## what doesn't fit into CI, about an hour: real servers, older releases, the image, long simulations, the models, a fresh Debian 13
+test-long: ## what doesn't fit into CI, one to two hours: real servers, older releases, the image, long simulations, the models, a fresh Debian 13
 	@tests/run --long
 
-test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, some minutes; installs them from conda-forge, and mongosh from npm; LONG=1 adds the Terraform module, with the AWS provider (1.3 GB)
+test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, about 15 minutes; installs them from conda-forge, and mongosh from npm; LONG=1 adds the Terraform module, with the AWS provider (1.3 GB)
 	@tests/run real $(if $(filter 1,$(LONG)),real-long package-aws)
 
 test-mongo: ## all tests with replica sets, the test world's and real ones; MONGO="7.0 8.0 8.3" chooses versions (8.0)
