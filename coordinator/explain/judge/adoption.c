@@ -32,6 +32,7 @@ struct clues {
         /* The clue may contradict the others, but never settles a doubt that they leave. A watched
          * database has no fence, so its primary may be an old one that has come back. */
         bool is_unfenced;
+        uint32_t silent; /* the regions whose watched database gives no answer, as bits */
         char name[NAME_SIZE + 16];
     } at[CLUE_MAX];
 };
@@ -43,6 +44,18 @@ static struct named_clue *add_clue(struct clues *clues, const struct clue *clue,
     added->clue = clue;
     (void)TEXT_APPEND(added->name, "%s%s%.64s", name, zone[0] == '\0' ? "" : " in ", zone);
     return added;
+}
+
+static uint32_t find_silent_regions(const struct clues *clues,
+                                    const struct service_database *database) {
+    uint32_t silent = 0;
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        enum database_role role = database->regions[r].role;
+        if (role == DATABASE_UNREAD || role == DATABASE_UNKNOWN) {
+            silent |= region_bit(r);
+        }
+    }
+    return silent & clues->allowed;
 }
 
 /* A watched database without a primary gives no clue. */
@@ -59,6 +72,7 @@ static void add_database_clues(struct clues *clues, const struct service_databas
             struct named_clue *added = add_clue(clues, clue, "primary of ", "");
             (void)TEXT_APPEND(added->name, "%s", database->name);
             added->is_unfenced = true;
+            added->silent = find_silent_regions(clues, database);
         }
     }
 }
@@ -229,6 +243,21 @@ static bool records_fit_no_region(const struct clues *clues) {
     return fit_none;
 }
 
+/* The suggested region is that of a watched database's primary. If the database is silent in
+ * another region, the newer primary may be there, and the person has to know that. */
+static void say_silent_databases(const struct clues *clues, char why[CONCERN_TEXT_SIZE]) {
+    for (uint32_t i = 0; i < clues->count; i++) {
+        if (clues->at[i].silent != 0) {
+            concern_say(why,
+                        ". The database doesn't answer in %s, so the %s may be an old one: check "
+                        "which region has the newest data",
+                        region_name(clues->state, (uint32_t)__builtin_ctz(clues->at[i].silent)),
+                        clues->at[i].name);
+            return;
+        }
+    }
+}
+
 /* If Noctua can't choose by itself in which region to adopt the service, writes the reason to
  * verdict->why. Otherwise leaves that text empty. The text is worded so that a suggested command
  * can follow it. */
@@ -257,6 +286,8 @@ static void find_doubt(const struct clues *clues, uint32_t remembered,
         concern_say(verdict->why, "its targets don't agree on a region");
     } else if (!is_shown || (awaits && is_open)) {
         concern_say(verdict->why, "nothing shows where its users go");
+    } else if (proof_count == 0 && !awaits && verdict->region != spec->home) {
+        concern_say(verdict->why, "its database's primary isn't in its home region");
     } else {
         if (!say_doubt_about_set(clues, is_confirmed, verdict->why) &&
             spec->before_switch[0] != '\0' && s->before.other[0] != '\0') {
@@ -270,6 +301,7 @@ static void find_doubt(const struct clues *clues, uint32_t remembered,
     if (trouble != NULL) {
         concern_say(verdict->why, " (%s: %.200s)", trouble->name, trouble->clue->words);
     }
+    say_silent_databases(clues, verdict->why);
     if (awaits) {
         concern_say(verdict->why, ". It was last known in %s", s->before.active);
     }

@@ -197,7 +197,7 @@ def test_the_manuals_program_for_plain_postgresql(own_network, tmp_path):
 def test_a_restored_group_adopts_only_where_records_and_primary_agree(tmp_path, world, east, west, found):
     """The records still lead to the east. In the first case, the command comes before the first reading of the west."""
     with started(tmp_path, world, prepare=install_program) as group:
-        serve(group, extra=SPEC)
+        serve(group, extra=SPEC.replace("timeout: 2s", "timeout: 10s"))
         group.ctl("backup", tmp_path / "backup")
         write_scripts(group, east=east, west=west)
         restore(group, tmp_path / "backup")

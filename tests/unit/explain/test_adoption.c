@@ -157,6 +157,17 @@ TEST(a_stranger_is_named_at_any_target) {
     }
 }
 
+/* The database gives no answer in the other regions. */
+static void watch_database(uint32_t primaries) {
+    struct spec_service *spec = &group.state->spec.services[0];
+    spec->databases[spec->database_count++] =
+        (struct spec_database){"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
+    for (uint32_t r = EAST; r <= WEST; r++) {
+        group.database[r].role = (primaries & BIT(r)) != 0 ? DATABASE_PRIMARY : DATABASE_UNKNOWN;
+    }
+    group_report(&group, EVERYBODY, all_up);
+}
+
 TEST(a_watched_primary_contradicts_the_records_but_settles_no_doubt) {
     static const struct {
         uint32_t zone, primaries, region;
@@ -173,14 +184,44 @@ TEST(a_watched_primary_contradicts_the_records_but_settles_no_doubt) {
     };
     for (size_t i = 0; i < ARRAY_LENGTH(cases); i++) {
         open_with(cases[i].zone, UNREAD, LACKING, LACKING);
-        struct spec_service *spec = &group.state->spec.services[0];
-        spec->databases[spec->database_count++] =
-            (struct spec_database){"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
-        for (uint32_t r = EAST; r <= WEST; r++) {
-            bool is_primary = (cases[i].primaries & BIT(r)) != 0;
-            group.database[r].role = is_primary ? DATABASE_PRIMARY : DATABASE_UNKNOWN;
-        }
-        group_report(&group, EVERYBODY, all_up);
+        watch_database(cases[i].primaries);
         expect(cases[i].region, cases[i].words);
     }
+}
+
+TEST(a_primary_beside_a_silent_database_may_be_an_old_one) {
+    open_with(W, UNREAD, LACKING, LACKING);
+    watch_database(E);
+    expect(EAST, "doesn't answer in us-west-2, so the primary of ledger may be an old one");
+}
+
+TEST(a_watched_primary_alone_does_not_take_a_first_adoption_away_from_home) {
+    for (uint32_t region = EAST; region <= WEST; region++) {
+        open_with(LACKING, UNREAD, LACKING, LACKING);
+        group.state->services[0].before = (struct service_before){.epoch = 0};
+        watch_database(BIT(region));
+        expect(region, region == EAST ? "" : "isn't in its home region");
+    }
+}
+
+TEST(an_adoption_waits_for_the_first_readings_until_it_sees_a_primary) {
+    open_with(E, UNREAD, LACKING, LACKING);
+    watch_database(0);
+    const struct facts facts = {.state = group.state, .policy = &group.input};
+    static const struct {
+        enum database_role east, west;
+        bool waits;
+    } cases[] = {
+        {DATABASE_STANDBY, DATABASE_UNREAD, true},
+        {DATABASE_STANDBY, DATABASE_UNKNOWN, false},
+        {DATABASE_PRIMARY, DATABASE_UNREAD, false},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(cases); i++) {
+        group.database[EAST].role = cases[i].east;
+        group.database[WEST].role = cases[i].west;
+        group_report(&group, EVERYBODY, all_up);
+        group.input.now_ms = group.now_ms;
+        assert_int_equal(adoption_awaits_readings(&facts, 0), cases[i].waits);
+    }
+    group_close(&group);
 }
