@@ -374,8 +374,31 @@ static const struct column history_columns[] = {
     {0},
 };
 
+/* Prints the row of the rule for which Noctua gave up each of the history's moves. */
+static void print_rows_of_moves(const json_t *moves, FILE *out) {
+    for (size_t i = 0; i < json_array_size(moves); i++) {
+        const json_t *move = json_array_get(moves, i);
+        char head[CELL_SIZE] = "";
+        (void)TEXT_APPEND(head, "%s, epoch %" PRIu64 ": ", field_text(move, "service"),
+                          field_u64(move, "epoch"));
+        view_rule_rows(move, head, "held", out);
+    }
+}
+
+static void print_blocked_failovers(const json_t *events, FILE *out) {
+    for (size_t i = 0; i < json_array_size(events); i++) {
+        const json_t *event = json_array_get(events, i);
+        const char *at = field_text(event, "at");
+        (void)fprintf(out, "%.10s %.5s  %s couldn't fail over %s\n", at, time_of_day(at),
+                      field_text(event, "service"), field_text(event, "text"));
+        view_rule_rows(event, "  ", "held", out);
+    }
+}
+
 void view_history(const json_t *document, FILE *out) {
     table_show(table_of(history_columns, document, "moves"), out);
+    print_rows_of_moves(json_object_get(document, "moves"), out);
+    print_blocked_failovers(json_object_get(document, "blocked"), out);
     const json_t *damage = json_object_get(document, "damage");
     for (size_t i = 0; i < json_array_size(damage); i++) {
         const json_t *event = json_array_get(damage, i);
@@ -386,10 +409,6 @@ void view_history(const json_t *document, FILE *out) {
 
 void view_history_of_move(const json_t *document, FILE *out) {
     view_history(document, out);
-    const json_t *moves = json_object_get(document, "moves");
-    for (size_t i = 0; i < json_array_size(moves); i++) {
-        view_rule_rows(json_array_get(moves, i), "", "held", out);
-    }
     const json_t *events = json_object_get(document, "events");
     for (size_t i = 0; i < json_array_size(events); i++) {
         view_event(json_array_get(events, i), out);

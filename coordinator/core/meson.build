@@ -56,6 +56,7 @@ core_sources = files(
   'rule/candidates.c',
   'rule/notes.c',
   'rule/regions.c',
+  'rule/recorded_rows.c',
   'rule/row_words.c',
   'rule/rule.c',
   'rule/turn.c',

@@ -538,23 +538,6 @@ static void add_would_have_row(struct apply *a, const struct event *event) {
     }
 }
 
-/* Returns the rows of the rule that speak against the destination `to` in the open confirm window,
- * or against any region if there is no destination. See `lack_rows` in struct event. */
-static uint64_t find_lack_rows(const struct service *s, uint32_t to) {
-    if (s->ruling.suspect_index != s->suspect.index) {
-        return 0;
-    }
-    uint64_t rows = 0;
-    for (uint32_t r = 0; r < REGION_MAX; r++) {
-        uint32_t row = s->ruling.regions[r].lack_row;
-        bool is_meant = to == NONE_INDEX || to == r;
-        if (is_meant && row != 0 && row < RULE_LACK_ROW_LIMIT) {
-            rows |= UINT64_C(1) << row;
-        }
-    }
-    return rows;
-}
-
 enum core_error apply_note(struct apply *a) {
     /* Indexed by enum suspect_note. NOTE_NONE is refused below. */
     static const enum event_kind kinds[] = {EVENT_KIND_COUNT, EVENT_WOULD_HAVE, EVENT_ASKED,
@@ -579,7 +562,7 @@ enum core_error apply_note(struct apply *a) {
     (void)TEXT_COPY(event->to, region_name(state, c->to));
     event->value = c->failing_gates;
     if (c->note == NOTE_BLOCKED) {
-        event->lack_rows = find_lack_rows(&state->services[c->service], c->to);
+        event->lack_rows = rule_rows_against(&state->services[c->service], c->to);
     }
     if (c->note == NOTE_WOULD_HAVE && !has_would_have_row(state, event->service, suspect->index)) {
         add_would_have_row(a, event);

@@ -17,6 +17,7 @@
 #include "core/move.h"
 #include "core/repair.h"
 #include "core/rule.h"
+#include "core/rule_rows.h"
 #include "core/schedule.h"
 #include "plan_rules.h"
 #include "policy_round.h"
@@ -336,12 +337,15 @@ static void propose_repair(struct policy_round *r, uint32_t s) {
 
 /* Proposes a NOTE entry, which records why a confirmed failure leads to no move. Proposes nothing
  * if the same note was already recorded in this confirm window. If gates block the move, another
- * note is proposed only when a gate fails that no earlier note named. */
+ * note is proposed only when a gate or a row of the rule holds that no earlier note named. */
 static void propose_note(struct policy_round *r, uint32_t s, enum suspect_note note, uint32_t to,
                          uint32_t failing, const struct gate_reading gates[GATE_COUNT]) {
     const struct suspect *suspect = &r->state->services[s].suspect;
-    bool is_noted = note == NOTE_BLOCKED ? (failing & ~suspect->noted_gates) == 0
-                                         : suspect->note == (uint32_t)note;
+    bool is_noted = suspect->note == (uint32_t)note;
+    if (note == NOTE_BLOCKED) {
+        is_noted =
+            (failing & ~suspect->noted_gates) == 0 && rule_rows_are_recorded(r->state, s, to);
+    }
     struct command *command = is_noted ? NULL : add_proposal(r, COMMAND_NOTE);
     if (command != NULL) {
         command->note = (struct command_note){.service = s,

@@ -15,6 +15,7 @@
 #include "withheld.h"
 
 #define DAMAGE_SHOWN_MAX 10
+#define BLOCKED_SHOWN_MAX 5
 
 /* The gate `mode` is left out beside others: it only means that a person would be asked next. */
 static json_t *blocked_sentence(const struct event *event) {
@@ -355,9 +356,29 @@ static json_t *history_damage(const struct state *state) {
     return rows;
 }
 
+/* Returns the newest events about failovers that were blocked, oldest first. Such a failover never
+ * began, so it has no row among the moves. */
+static json_t *history_blocked(const struct state *state, const struct history_query *query) {
+    json_t *rows = json_array();
+    const struct event *event;
+    for (uint64_t number = state->event_count; (event = past_find_event(state, number)) != NULL &&
+                                               json_array_size(rows) < BLOCKED_SHOWN_MAX;
+         number--) {
+        if (event->kind == EVENT_BLOCKED && service_matches(query, event->service)) {
+            (void)json_array_insert_new(rows, 0, document_timed_event(state, number));
+        }
+    }
+    return rows;
+}
+
 json_t *document_history(const struct facts *facts, const struct history_query *query) {
-    json_t *events = query->with_events ? history_events(facts->state, query) : json_array();
-    return json_pack("{s:o, s:o, s:o}", "moves", history_moves(facts->state, query), "events",
-                     events, "damage",
-                     query->epoch == 0 ? history_damage(facts->state) : json_array());
+    const struct state *state = facts->state;
+    bool is_overview = query->epoch == 0;
+    json_t *object = json_object();
+    document_set(object, "moves", history_moves(state, query));
+    document_set(object, "events",
+                 query->with_events ? history_events(state, query) : json_array());
+    document_set(object, "damage", is_overview ? history_damage(state) : json_array());
+    document_set(object, "blocked", is_overview ? history_blocked(state, query) : json_array());
+    return object;
 }

@@ -401,6 +401,23 @@ TEST(test_text_stays_text) {
         "03:07:11.204  override     a  veto by x: y 03:07:12.000  done  a [2J   1.8s\n");
 }
 
+#define ROWS "\"rule_rows\": [{\"region\": \"west\", \"row\": \"no_dns\", \"text\": \"No DNS.\"}]"
+#define BLOCKED                                                                                    \
+    "{\"at\": \"2026-11-23T03:07:11.204Z\", \"kind\": \"blocked\", \"service\": \"a\","            \
+    " \"text\": \"to west: not ready\", " ROWS "}"
+
+TEST(test_the_history_names_the_rows_that_held_moves) {
+    json_t *history = json_of("{\"moves\": [{\"epoch\": 8, \"service\": \"a\", " ROWS
+                              "}], \"blocked\": [" BLOCKED "]}");
+    char *text = printed(history, view_history);
+    assert_non_null(strstr(text, "\na, epoch 8: Rule no_dns held for west: No DNS.\n"
+                                 "2026-11-23 03:07  a couldn't fail over to west: not ready\n"
+                                 "  Rule no_dns held for west: No DNS.\n"));
+    free(text);
+    json_decref(history);
+    shows(view_event, BLOCKED, "03:07:11.204  blocked      a  to west: not ready; rule no_dns\n");
+}
+
 TEST(test_history) {
     shows(
         view_history_of_move,

@@ -511,6 +511,16 @@ TEST(test_the_row_that_keeps_a_region_with_errors_is_named, TOLD) {
     expect_text("rule_rows.0.row", "no_dns");
 }
 
+TEST(test_the_history_has_each_row_that_holds_behind_one_gate, TOLD) {
+    block_errors_for_want_of_dns(FEATURE_LEVEL_NEWEST);
+    played->input.readings[0].zones_fail = false;
+    play_errors(played, WEST, ERRORS_TOO_MANY, true);
+    assert_false(play_lead(played, 2 * CONFIRM_S));
+    expect_said(all_history, "blocked.0.rule_rows.0.row", "no_dns");
+    expect_text("blocked.1.rule_rows.0.row", "errors");
+    assert_int_equal(json_array_size(at("blocked")), 2);
+}
+
 TEST(test_another_row_with_the_same_reason_is_told_apart, TOLD) {
     wait_for_dns();
     assert_false(play_lead(played, 2 * CONFIRM_S));
