@@ -3,6 +3,7 @@
 #include "core/capacity.h"
 #include "core/debts.h"
 #include "core/pending.h"
+#include "core/rule_rows.h"
 #include "play.h"
 
 static void allow(struct group *group, enum allowance allowance) {
@@ -619,4 +620,25 @@ TEST(test_the_notes_follow_their_regions_into_a_new_spec, PLAY) {
     assert_int_equal(service->ruling.trial_ms, 33);
     assert_int_equal(service->ruling.chosen, 0);
     assert_int_equal(service->unfenced, BIT(NORTH));
+}
+
+TEST(test_each_row_that_blocks_a_failover_is_recorded_once_in_a_window, PLAY) {
+    struct group *group = play_open(0);
+    const struct state *state = group->state;
+    group->input.readings[0].zones_fail = true;
+    play_errors(group, EAST, ERRORS_TOO_MANY, false);
+    play_errors(group, WEST, ERRORS_FEW, true);
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    assert_int_not_equal(rule_rows_against(group_service(group), WEST), 0);
+    assert_int_equal(rule_rows_against(group_service(group), EAST), 0);
+    assert_true(rule_rows_are_recorded(state, 0, NONE_INDEX));
+
+    group_service(group)->ruling.regions[WEST].lack_row++;
+    assert_false(rule_rows_are_recorded(state, 0, WEST));
+
+    uint64_t events_before = state->event_count;
+    group->input.readings[0].zones_fail = false;
+    group->input.readings[0].cannot_sign = true;
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    assert_int_equal(state->event_count, events_before + 1);
 }

@@ -514,10 +514,10 @@ TEST(test_the_row_that_keeps_a_region_with_errors_is_named, TOLD) {
 TEST(test_the_history_has_each_row_that_holds_behind_one_gate, TOLD) {
     block_errors_for_want_of_dns(FEATURE_LEVEL_NEWEST);
     played->input.readings[0].zones_fail = false;
-    play_errors(played, WEST, ERRORS_TOO_MANY, true);
+    played->input.readings[0].cannot_sign = true;
     assert_false(play_lead(played, 2 * CONFIRM_S));
     expect_said(all_history, "blocked.0.rule_rows.0.row", "no_dns");
-    expect_text("blocked.1.rule_rows.0.row", "errors");
+    expect_text("blocked.1.rule_rows.0.row", "no_signatures");
     assert_int_equal(json_array_size(at("blocked")), 2);
 }
 
