@@ -50,8 +50,8 @@ SHORT = {
 
 # One worker runs all tests of a file: those that take longest come first, or the others end and wait.
 LONGEST = ["test_records.py", "test_mongo_move.py", "test_mongo_boundaries.py", "test_time.py", "test_targets.py",
-           "test_promise.py", "test_any_node.py", "test_lease.py", "test_pages.py", "test_people.py", "test_move.py",
-           "test_lifecycle.py", "test_ready.py", "test_runbooks.py", "test_quotas.py", "test_nights.py"]
+           "test_promise.py", "test_upgrade.py", "test_any_node.py", "test_lease.py", "test_pages.py", "test_people.py",
+           "test_move.py", "test_lifecycle.py", "test_ready.py", "test_runbooks.py", "test_quotas.py", "test_nights.py"]
 
 
 def of_replica_sets(item):
@@ -65,16 +65,32 @@ def on_real_servers(items):
     return [item for item in items if item.get_closest_marker("real") and "world-" not in item.name]
 
 
+# The slow tests of these files are about rare faults, which CI leaves to the simulator.
+RARE = ["checks/test_reach.py", "disks/*", "dns/test_latch*", "dns/test_targets.py", "dns/test_users_way.py",
+        "group/test_adopt_all.py", "group/test_last_node.py", "group/test_network.py", "group/test_one_group.py",
+        "group/test_time.py", "mongo/test_mongo_boundaries.py", "mongo/test_mongo_counts.py",
+        "mongo/test_mongo_forced.py", "mongo/test_mongo_layouts.py", "mongo/test_mongo_load.py",
+        "mongo/test_mongo_races.py", "moves/test_boundaries.py", "moves/test_stages.py", "nodes/test_first_start.py",
+        "nodes/test_hostile.py", "nodes/test_init.py", "nodes/test_slips.py", "project/test_other_systems.py",
+        "runbooks/test_nocturnal.py", "*/test_quotas.py"]
+
+
+def part_of(item, has_first_parameters):
+    if not item.get_closest_marker("slow"):
+        return "once" if has_first_parameters else "rest"
+    return "rest" if has_first_parameters and not any(map(item.path.match, RARE)) else "rare"
+
+
 def of_part(items, part):
     chosen, seen = [], set()
     for item in filter(of_replica_sets, items):
         if part is not None and item.get_closest_marker("old_release"):
             continue
         test = (item.path, getattr(item, "originalname", item.name))
-        is_left = test in seen or item.get_closest_marker("slow") is not None
+        its_part = part_of(item, test not in seen)
         # Only tests of replica sets can run on simulated servers too. The stage `real` runs the others.
-        is_only_real = is_left and item.get_closest_marker("real") is not None and item.path.parent.name != "mongo"
-        if part is None or (is_left == (part == "rest") and not is_only_real):
+        is_only_real = its_part != "once" and item.get_closest_marker("real") and item.path.parent.name != "mongo"
+        if part is None or (its_part == part and not is_only_real):
             chosen.append(item)
         seen.add(test)
     return chosen
@@ -102,8 +118,9 @@ def in_user_namespace(item):
 
 
 def pytest_collection_modifyitems(config, items):
-    """NOCTUA_TESTS: `once` runs each test that isn't slow with its first parameters, `rest` all others, `real`
-    the selection for real servers, and `releases` the tests that build older releases than the last."""
+    """NOCTUA_TESTS chooses a part. `once` runs each test that isn't slow with its first parameters. `rest` runs their
+    other parameters, and the slow tests with their first. `rare` runs the slow tests' other parameters, and the slow
+    tests of RARE. `real` is the selection for real servers, and `releases` builds older releases than the last."""
     part = os.environ.get("NOCTUA_TESTS")
     if part == "real":
         chosen = on_real_servers(items)

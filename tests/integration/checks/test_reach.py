@@ -92,7 +92,8 @@ def test_a_leader_that_lacks_a_voter_hands_over(tmp_path, world):
         group.network.cut("n1", "n3")
         world.region(HOME, "refuse")
         noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[STANDBY]], 50, "users have moved")
-        assert group.nodes["n2"].is_leader()
+        # A busy machine may cause further elections, so look at the handover and not at the present leader.
+        assert group.nodes["n1"].logged("leadership_transfer", to="n2")
 
 
 @pytest.mark.slow
