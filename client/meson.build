@@ -7,6 +7,7 @@ client_render = static_library(
   'views/alike.c',
   'views/columns.c',
   'views/evacuation.c',
+  'views/prose.c',
   'views/render.c',
   'views/report.c',
   'views/runs.c',

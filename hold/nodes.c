@@ -101,6 +101,10 @@ static bool find_mistake(const struct answer *answer, char why[HOLD_TEXT_SIZE]) 
     if (answer->status == 404 && strstr(answer->line, "no such ") != NULL) {
         (void)snprintf(why, HOLD_TEXT_SIZE, "%s in %s: %s", options->service, options->region,
                        answer->line);
+    } else if (answer->has_length && answer->length_ms == 0) {
+        (void)snprintf(why, HOLD_TEXT_SIZE,
+                       "%s has no lease: add `policy: {lease: 20s}` to it, and apply the spec",
+                       options->service);
     } else if (answer->has_length && answer->length_ms < least_ms) {
         (void)snprintf(why, HOLD_TEXT_SIZE,
                        "a --grace of %" PRIu64 "ms needs a `policy.lease` of at least %" PRIu64

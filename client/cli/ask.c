@@ -127,8 +127,8 @@ void answer_show(const struct options *options, const struct answer *answer, vie
     json_decref(document);
     if (answer->message[0] != '\0') {
         (void)fflush(stdout);
-        (void)fprintf(failed ? stderr : output_for_words(options), "%s%s\n",
-                      failed ? "noctuactl: " : "", answer->message);
+        prose_print(failed ? stderr : output_for_words(options), "%s%s",
+                    failed ? "noctuactl: " : "", answer->message);
     }
 }
 
@@ -307,7 +307,7 @@ static int result_of_epoch(struct session *session, const char *service, uint64_
             }
             if (ending[0] != '\0') {
                 (void)fflush(stdout);
-                (void)fprintf(stderr, "noctuactl: %s. See: %s\n", ending, ADVICE(status, service));
+                prose_print(stderr, "noctuactl: %s. See: %s", ending, ADVICE(status, service));
             }
             status = exit_of_result(field_text(move, "result"));
         }
@@ -351,9 +351,9 @@ static void tell_what_follows(struct session *session, const char *service, uint
         if (waits) {
             (void)usleep(ANSWERS_EVERY_MS * 1000);
         } else if (counts) {
-            (void)fprintf(output_for_words(session->options), "%sDNS: %s\n",
-                          text_equal(result, "elsewhere") ? "WARNING: " : "",
-                          field_text(answers, "text"));
+            prose_print(output_for_words(session->options), "%sDNS: %s",
+                        text_equal(result, "elsewhere") ? "WARNING: " : "",
+                        field_text(answers, "text"));
         }
         if (!waits) {
             tell_what_goes_on(session->options, document, service, epoch);

@@ -44,10 +44,21 @@ static const struct {
     {"approve", OPTION_FROM, "list and approve all failovers that wait to leave this region"},
     {"adopt", OPTION_TO, "the region that serves it now"},
     {"adopt", OPTION_ALL, "every service that isn't adopted, where its records point"},
+    {"explain", OPTION_GATES, "also show the gates that pass, and the decision's log entries"},
+    {"init", OPTION_SERVICE, "the name of the spec's first service (default: the group's name)"},
+    {"release", OPTION_SERVICE, "stop managing this service, and remove its fences"},
     {"release", OPTION_STEP, "the step to give up"},
     {"runs ", OPTION_STEP, "only if the run is at the step with this number"},
     {"runs ", OPTION_DEAD, "the name of the step's silent node, whose machine is off"},
     {"runs", OPTION_STEP, "with --output: only the step with this number"},
+};
+
+static const struct example {
+    const char *command, *purpose, *arguments;
+} examples[] = {
+#define EXAMPLE(command, purpose, arguments) {command, purpose, arguments},
+#include "examples.def"
+#undef EXAMPLE
 };
 
 static bool stands_for(const char *pattern, const struct client_command *command) {
@@ -175,6 +186,16 @@ static void print_all(void) {
 
 /* --- one command, or those that begin with a word --- */
 
+static void print_examples(const struct client_command *command) {
+    for (size_t i = 0; i < ARRAY_LENGTH(examples); i++) {
+        const struct example *example = &examples[i];
+        if (text_equal(example->command, command->words)) {
+            (void)printf("\n%s:\n  noctuactl %s%s%s\n", example->purpose, example->command,
+                         example->arguments[0] == '\0' ? "" : " ", example->arguments);
+        }
+    }
+}
+
 static void print_command(const struct client_command *command) {
     char usage[USAGE_SIZE];
     (void)printf("Usage: noctuactl %s%s\n  ", usage_of(command, usage),
@@ -186,6 +207,7 @@ static void print_command(const struct client_command *command) {
             print_option(&client_options[o], command);
         }
     }
+    print_examples(command);
     (void)printf("\nOptions of every command, and exit statuses: noctuactl --help\n");
 }
 

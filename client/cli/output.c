@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "commands/commands.h"
+#include "views/prose.h"
 
 FILE *output_for_words(const struct options *options) {
     return options->output == OUTPUT_TABLE ? stdout : stderr;
@@ -47,7 +48,7 @@ int complain_with(int status, const char *format, ...) {
 }
 
 int complain(const struct error *error) {
-    (void)fprintf(stderr, "noctuactl: %s\n", error->message);
+    prose_print(stderr, "noctuactl: %s", error->message);
     switch (error->code) {
     case ERROR_INVALID:
     case ERROR_NOT_FOUND:

@@ -405,7 +405,7 @@ static bool is_found_by_itself(const struct init *init) {
 
 static void append_group_commands(const struct init *init, struct buffer *out) {
     const struct init_group *group = &init->group;
-    const char *service = group->cluster;
+    const char *service = group->service;
     char spec[PATH_MAX + NAME_SIZE] = "", choice[2 * NAME_SIZE] = "";
     (void)TEXT_APPEND(spec, "%s/spec.yaml", init->out.path);
     if (!is_found_by_itself(init)) {

@@ -20,6 +20,9 @@ struct init_node {
 
 struct init_group {
     char cluster[NAME_SIZE];
+    char service[NAME_SIZE]; /* of the first spec */
+    /* The nodes' `listen.http`. Without --http, the host is "". Without a port, the port is 0. */
+    struct config_address http;
     struct init_node nodes[NODE_MAX];
     uint32_t node_count;
     /* The nodes' regions without duplicates, in the order of the nodes. The first is the home

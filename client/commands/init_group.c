@@ -53,8 +53,8 @@ static bool normalize_host(char host[CONFIG_HOST_SIZE]) {
 
 /* Parses HOST or HOST:PORT. The port defaults to `usual_port`. An IPv6 address needs brackets only
  * if a port follows it. */
-static enum error_code take_address(const char *text, uint16_t usual_port,
-                                    struct config_address *ret, struct error *error) {
+static enum error_code parse_address(const char *text, uint16_t usual_port,
+                                     struct config_address *ret, struct error *error) {
     struct config_address address = {.host = ""};
     bool has_brackets = text[0] == '[' && strchr(text, ']') != NULL;
     const char *host = text + has_brackets;
@@ -74,10 +74,25 @@ static enum error_code take_address(const char *text, uint16_t usual_port,
         return error_set(error, ERROR_INVALID, "the port in '%.100s' must be a number from 1 to %u",
                          text, (unsigned)highest);
     }
-    if (text_equal(address.host, "0.0.0.0") || text_equal(address.host, "::")) {
+    address.port = (uint16_t)port;
+    *ret = address;
+    return ERROR_OK;
+}
+
+static bool is_any_address(const struct config_address *address) {
+    return text_equal(address->host, "0.0.0.0") || text_equal(address->host, "::");
+}
+
+/* Takes an address to which other machines connect. */
+static enum error_code take_address(const char *text, uint16_t usual_port,
+                                    struct config_address *ret, struct error *error) {
+    struct config_address address = {.host = ""};
+    if (parse_address(text, usual_port, &address, error) != ERROR_OK) {
+        return error->code;
+    }
+    if (is_any_address(&address)) {
         return error_set(error, ERROR_INVALID, "no other machine can connect to '%.100s'", text);
     }
-    address.port = (uint16_t)port;
     *ret = address;
     return ERROR_OK;
 }
@@ -364,11 +379,33 @@ static enum error_code ask_nodes(struct init_group *group, struct error *error) 
     return ERROR_OK;
 }
 
-/* Takes --image and --node. */
+/* All new nodes get the same value, so a machine's own address suits only a single added node. */
+static enum error_code take_http(const struct options *options, struct init_group *group,
+                                 struct error *error) {
+    if (options->image != NULL) {
+        return error_set(error, ERROR_INVALID,
+                         "leave out --http with --image: the chart opens the HTTP port itself");
+    }
+    if (parse_address(options->http, 0, &group->http, error) != ERROR_OK) {
+        return error_prefix(error, "--http");
+    }
+    if (!is_any_address(&group->http) && !group->is_extended) {
+        return error_set(
+            error, ERROR_INVALID,
+            "--http goes into every node's configuration, so write 0.0.0.0 or [::], "
+            "perhaps with a port. For another address, edit `listen.http` on the node");
+    }
+    return ERROR_OK;
+}
+
+/* Takes --image, --http and --node. */
 static enum error_code take_common(const struct options *options, struct init_group *group,
                                    struct error *error) {
     group->image = options->image;
     enum error_code code = group->image == NULL ? ERROR_OK : check_image(group->image, error);
+    if (code == ERROR_OK && options->http != NULL) {
+        code = take_http(options, group, error);
+    }
     for (uint32_t i = 0; i < options->node_count && code == ERROR_OK; i++) {
         code = take_node(group, options->nodes[i], error);
     }
@@ -387,6 +424,10 @@ enum error_code init_group_read(const struct options *options, struct init_group
     if (code == ERROR_OK) {
         code = cluster != NULL ? take_cluster(group, cluster, error)
                                : ask("Name of the group", "", take_cluster, group, error);
+    }
+    if (code == ERROR_OK) {
+        const char *service = options->service != NULL ? options->service : group->cluster;
+        code = take_name("a service", service, group->service, error);
     }
     if (code == ERROR_OK && options->node_count == 0) {
         code = ask_nodes(group, error);

@@ -28,7 +28,9 @@ static const char *yaml_word(const char *name, char text[WORD_SIZE]) {
 /* Writes the key `listen` of a node's configuration, unless the key's defaults already suit the
  * node's address. Except on loopback, the node listens for peers and operators on all of its
  * machine's addresses, because with NAT the address that its peers use may not be a local one. */
-static void write_listen(const struct config_address *address, struct buffer *out) {
+static void write_listen(const struct init_group *group, const struct config_address *address,
+                         struct buffer *out) {
+    bool has_http = group->http.host[0] != '\0';
     struct config_address own = *address;
     struct config_address http = {"127.0.0.1", address->port};
     if (init_is_loopback(address)) {
@@ -36,13 +38,20 @@ static void write_listen(const struct config_address *address, struct buffer *ou
         http = own;
     } else if (strchr(address->host, ':') != NULL) {
         (void)TEXT_COPY(own.host, "::");
-    } else if (address->port != INIT_PORT_DEFAULT) {
+    } else if (address->port != INIT_PORT_DEFAULT || has_http) {
         (void)TEXT_COPY(own.host, "0.0.0.0");
     } else {
         return;
     }
+    http.port += 2;
+    if (has_http) {
+        (void)TEXT_COPY(http.host, group->http.host);
+    }
+    if (group->http.port != 0) {
+        http.port = group->http.port;
+    }
     buffer_append_format(out, "listen: {peer: \"%s\", api: \"%s\", http: \"%s\"}\n",
-                         INIT_ADDRESS(&own, 0), INIT_ADDRESS(&own, 1), INIT_ADDRESS(&http, 2));
+                         INIT_ADDRESS(&own, 0), INIT_ADDRESS(&own, 1), INIT_ADDRESS(&http, 0));
 }
 
 const char *const init_receiver_names[INIT_RECEIVER_COUNT] = {"pagerduty", "webhook", "heartbeat"};
@@ -69,7 +78,7 @@ void init_write_config(const struct init_group *group, const struct init_node *n
                              INIT_ADDRESS(&group->nodes[i].address, 0));
     }
     if (group->image == NULL) {
-        write_listen(&node->address, out);
+        write_listen(group, &node->address, out);
     }
     buffer_append_text(
         out,
@@ -144,7 +153,7 @@ static void write_service(const struct init_group *group, const char *key_name,
         "        url:\n"
         "          %s: https://home." PLACEHOLDER_DOMAIN "/health\n"
         "          %s: https://standby." PLACEHOLDER_DOMAIN "/health\n",
-        WORD(group->cluster), home, standby, home, standby);
+        WORD(group->service), home, standby, home, standby);
     buffer_append_format(
         out,
         "    dns:\n"

@@ -43,7 +43,6 @@ static void view_test_report(const json_t *report, FILE *out) {
                   field_text(report, "version"), field_text(report, "provider"),
                   field_text(report, "result"));
     struct table table = table_of(columns, report, "checks");
-    table.wraps_trouble = true;
     table_show(table, out);
 }
 

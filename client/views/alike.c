@@ -123,8 +123,8 @@ static void offer_approvals(const json_t *document, FILE *out) {
     json_array_foreach(json_object_get(document, "approvals"), i, region) {
         size_t count = json_array_size(json_object_get(region, "services"));
         if (count > 1 && !field_is(region, "command", offered)) {
-            (void)fprintf(out, "To approve the %zu moves from %s: %s\n", count,
-                          field_text(region, "region"), field_text(region, "command"));
+            prose_print(out, "To approve the %zu moves from %s: %s", count,
+                        field_text(region, "region"), field_text(region, "command"));
         }
     }
 }
@@ -143,8 +143,8 @@ void view_status_merged(const json_t *document, bool merges_table, FILE *out) {
     json_decref(copy);
     offer_approvals(document, out);
     if (merged != NULL) {
-        (void)fprintf(out, "%s that are alike share a line. To see each: %s\n", merged,
-                      ADVICE(status_all));
+        prose_print(out, "%s that are alike share a line. To see each: %s", merged,
+                    ADVICE(status_all));
     }
 }
 

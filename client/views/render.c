@@ -12,11 +12,14 @@
 #include <yaml.h>
 
 #include "base/allocate.h"
+#include "base/buffer.h"
+#include "base/number.h"
 #include "base/text.h"
+#include "prose.h"
 
 /* --- the terminal --- */
 
-#define WIDTH_MIN 40 /* cutting cells any further makes a table unreadable */
+#define WIDTH_MIN 40 /* narrowing cells any further makes a table unreadable */
 
 struct screen screen_of(FILE *out) {
     struct screen screen = {0};
@@ -102,24 +105,67 @@ static const char *cell_at(const struct table *table, uint32_t row, uint32_t col
 #define COLUMN_MIN 6
 #define GAP 2
 
-/* Narrows the widest column until the table fits the screen, or no column is wider than
- * COLUMN_MIN. */
-static void fit(const struct table *table, unsigned screen_width, size_t *widths) {
-    size_t total = GAP * (size_t)(table->columns - 1);
-    for (uint32_t i = 0; i < table->columns; i++) {
+static size_t longest_word(const struct table *table, uint32_t column) {
+    size_t longest = 0;
+    for (uint32_t r = 0; r < table->rows; r++) {
+        for (const char *word = cell_at(table, r, column); *word != '\0';) {
+            size_t length = strcspn(word, " ");
+            longest = larger(longest, cell_width(word) - cell_width(word + length));
+            word += length + strspn(word + length, " ");
+        }
+    }
+    return longest;
+}
+
+static size_t total_width(const size_t *widths, uint32_t columns) {
+    size_t total = GAP * (size_t)(columns - 1);
+    for (uint32_t i = 0; i < columns; i++) {
         total += widths[i];
     }
-    while (screen_width > 0 && total > screen_width) {
-        uint32_t widest = 0;
-        for (uint32_t i = 1; i < table->columns; i++) {
-            widest = widths[i] > widths[widest] ? i : widest;
+    return total;
+}
+
+/* How a table's cells share the lines of a screen. */
+struct layout {
+    uint32_t columns; /* one fewer than the table has, if the last column stands below each row */
+    size_t widths[TABLE_COLUMN_MAX];
+};
+
+/* Narrows the widest column until the table fits the screen. No column gets narrower than `least`
+ * says. */
+static void narrow(struct layout *layout, unsigned screen_width, const size_t *least) {
+    size_t *widths = layout->widths;
+    for (size_t total = total_width(widths, layout->columns); total > screen_width; total--) {
+        size_t *widest = NULL;
+        for (uint32_t i = 0; i < layout->columns; i++) {
+            if (widths[i] > least[i] && (widest == NULL || widths[i] > *widest)) {
+                widest = &widths[i];
+            }
         }
-        if (widths[widest] <= COLUMN_MIN) {
+        if (widest == NULL) {
             return;
         }
-        widths[widest]--;
-        total--;
+        (*widest)--;
     }
+}
+
+/* Cells are broken between words. If that isn't enough, the last column moves below its row, unless
+ * it is the row's result. Words are broken only as the last resort. */
+static void fit(const struct table *table, unsigned screen_width, struct layout *layout) {
+    size_t least[TABLE_COLUMN_MAX];
+    uint32_t last = table->columns - 1;
+    for (uint32_t i = 0; i < table->columns; i++) {
+        least[i] = longest_word(table, i);
+    }
+    bool may_move_last = last > 0 && !text_equal(cell_at(table, 0, last), "RESULT");
+    if (may_move_last && total_width(least, table->columns) > screen_width) {
+        layout->columns = last;
+    }
+    narrow(layout, screen_width, least);
+    for (uint32_t i = 0; i < table->columns; i++) {
+        least[i] = COLUMN_MIN;
+    }
+    narrow(layout, screen_width, least);
 }
 
 /* Returns where the text continues after `count` characters. It must have that many. */
@@ -131,24 +177,19 @@ static const char *skip_characters(const char *text, size_t count) {
 }
 
 /* Prints as much of *text as fits the width, and leaves in *text what is due on the next line. A
- * text that is too wide is either broken at a blank, or cut with an ellipsis. Returns the printed
- * width. */
-static size_t print_cell(const char **text, size_t width, bool wraps, FILE *out) {
+ * text that is too wide is broken at a blank if it has one. Returns the printed width. */
+static size_t print_cell(const char **text, size_t width, FILE *out) {
     const char *cell = *text;
     *text = "";
     if (cell_width(cell) <= width) {
         (void)fputs(cell, out);
         return cell_width(cell);
     }
-    if (!wraps) {
-        (void)fprintf(out, "%.*s…", (int)(skip_characters(cell, width - 1) - cell), cell);
-        return width;
-    }
     const char *end = skip_characters(cell, width);
     const char *blank = memrchr(cell, ' ', (size_t)(end - cell) + 1);
     end = blank == NULL ? end : blank;
     (void)fprintf(out, "%.*s", (int)(end - cell), cell);
-    *text = end + (blank != NULL);
+    *text = end + strspn(end, " ");
     return cell_width(cell) - cell_width(end);
 }
 
@@ -165,23 +206,22 @@ static bool holds_results(const struct table *table, uint32_t column) {
     return holds;
 }
 
-static void print_row(const struct table *table, uint32_t row, const size_t *widths, bool colour,
-                      FILE *out) {
+static void print_row(const struct table *table, uint32_t row, const struct layout *layout,
+                      bool colour, FILE *out) {
+    const size_t *widths = layout->widths;
     const char *texts[TABLE_COLUMN_MAX];
     enum mood moods[TABLE_COLUMN_MAX];
-    bool wraps = false;
-    for (uint32_t i = 0; i < table->columns; i++) {
+    for (uint32_t i = 0; i < layout->columns; i++) {
         texts[i] = cell_at(table, row, i);
         enum mood mood = row > 0 && holds_results(table, i) ? screen_mood(texts[i]) : MOOD_NONE;
-        wraps = wraps || (table->wraps_trouble && (mood == MOOD_CARE || mood == MOOD_BAD));
         moods[i] = colour ? mood : MOOD_NONE;
     }
     /* A line ends with the last column that has text left. */
-    for (uint32_t count = table->columns; count > 0;) {
+    for (uint32_t count = layout->columns; count > 0;) {
         uint32_t next_count = 0;
         for (uint32_t i = 0; i < count; i++) {
             (void)fputs(screen_colour(moods[i]), out);
-            size_t used = print_cell(&texts[i], widths[i], wraps, out);
+            size_t used = print_cell(&texts[i], widths[i], out);
             (void)fputs(moods[i] == MOOD_NONE ? "" : SCREEN_PLAIN, out);
             (void)fprintf(out, "%*s", (int)(i + 1 == count ? 0 : widths[i] - used + GAP), "");
             next_count = texts[i][0] == '\0' ? next_count : i + 1;
@@ -191,17 +231,33 @@ static void print_row(const struct table *table, uint32_t row, const size_t *wid
     }
 }
 
+static void print_last_cell_below(const struct table *table, uint32_t row, unsigned screen_width,
+                                  FILE *out) {
+    const char *cell = cell_at(table, row, table->columns - 1);
+    if (text_equal(cell, "-")) {
+        return;
+    }
+    struct buffer line = {0};
+    buffer_append_format(&line, "  %s: %s", cell_at(table, 0, table->columns - 1), cell);
+    prose_print_on(line.failed ? cell : line.data, screen_width, out);
+    buffer_finish(&line);
+}
+
 void table_print_on(const struct table *table, const struct screen *screen, FILE *out) {
-    size_t widths[TABLE_COLUMN_MAX] = {0};
+    struct layout layout = {.columns = table->columns};
     for (uint32_t r = 0; r < table->rows; r++) {
         for (uint32_t i = 0; i < table->columns; i++) {
-            size_t width = cell_width(cell_at(table, r, i));
-            widths[i] = width > widths[i] ? width : widths[i];
+            layout.widths[i] = larger(layout.widths[i], cell_width(cell_at(table, r, i)));
         }
     }
-    fit(table, screen->width, widths);
+    if (screen->width > 0 && table->rows > 0) {
+        fit(table, screen->width, &layout);
+    }
     for (uint32_t r = 0; r < table->rows; r++) {
-        print_row(table, r, widths, screen->colour, out);
+        print_row(table, r, &layout, screen->colour, out);
+        if (r > 0 && layout.columns < table->columns) {
+            print_last_cell_below(table, r, screen->width, out);
+        }
     }
 }
 

@@ -35,8 +35,6 @@ struct table {
     char **cells;
     uint32_t columns, rows;
     uint32_t coloured; /* bits of columns, see table_colour */
-    /* If set, a row with a warning or a failure continues on further lines instead of being cut. */
-    bool wraps_trouble;
 };
 
 void table_init(struct table *table, uint32_t columns);
@@ -46,7 +44,8 @@ void table_add(struct table *table, const char *const *cells);
  * and IF ACTIVE DIED NOW have colours, so that a name such as "down" isn't taken for a result. */
 void table_colour(struct table *table, uint32_t column);
 void table_print(const struct table *table, FILE *out);
-/* Like table_print, for the given screen. Cells are cut if the screen is too narrow. */
+/* Like table_print, for the given screen. A cell that doesn't fit continues on further
+ * lines. */
 void table_print_on(const struct table *table, const struct screen *screen, FILE *out);
 void table_finish(struct table *table);
 

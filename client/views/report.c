@@ -32,10 +32,10 @@ __attribute__((format(printf, 2, 3))) static void say(const struct page *page, c
     if (page->markdown) {
         (void)fputc('\n', page->out);
         markdown_print_text(text_clean(line), page->out);
+        (void)fputc('\n', page->out);
     } else {
-        (void)fputs(text_clean(line), page->out);
+        prose_print(page->out, "%s", text_clean(line));
     }
-    (void)fputc('\n', page->out);
 }
 
 /* Prints the table and frees it. If the table has no data rows, neither the table nor its heading
@@ -213,10 +213,10 @@ void view_backups(const json_t *document, FILE *out) {
         const json_t *row = json_array_get(backups, i);
         const char *state = field_text(row, "state");
         if (text_equal(state, "ok") || text_equal(state, "unknown")) {
-            (void)fprintf(out, "Backup %s: %s\n", field_text(row, "name"), field_text(row, "text"));
+            prose_print(out, "Backup %s: %s", field_text(row, "name"), field_text(row, "text"));
         }
         if (json_is_string(json_object_get(row, "warning"))) {
-            (void)fprintf(out, "Backup %s\n", field_text(row, "warning"));
+            prose_print(out, "Backup %s", field_text(row, "warning"));
         }
     }
 }

@@ -21,7 +21,7 @@ static const char *what_it_does(const json_t *step, char text[CELL_TEXT_SIZE]) {
 void view_warnings(const json_t *document, FILE *out) {
     const json_t *warnings = json_object_get(document, "warnings");
     for (size_t i = 0; i < json_array_size(warnings); i++) {
-        (void)fprintf(out, "warning: %s\n", line_of(json_array_get(warnings, i)));
+        prose_print(out, "warning: %s", line_of(json_array_get(warnings, i)));
     }
 }
 
@@ -61,10 +61,10 @@ static const struct column step_columns[] = {
 void view_run(const json_t *run, FILE *out) {
     if (!field_is_null(run, "number")) {
         const char *reason = field_text(run, "reason");
-        (void)fprintf(out, "Run %" PRIu64 " of %s for %s, by %s%s%s: %s\n",
-                      field_u64(run, "number"), field_text(run, "runbook"),
-                      field_text(run, "service"), field_text(run, "actor"),
-                      reason[0] == '\0' ? "" : ", ", reason, field_text(run, "phase"));
+        prose_print(out, "Run %" PRIu64 " of %s for %s, by %s%s%s: %s", field_u64(run, "number"),
+                    field_text(run, "runbook"), field_text(run, "service"),
+                    field_text(run, "actor"), reason[0] == '\0' ? "" : ", ", reason,
+                    field_text(run, "phase"));
     }
     table_show(table_of(step_columns, run, "steps"), out);
     view_warnings(run, out);
@@ -78,11 +78,10 @@ void view_run_step(const json_t *run, size_t index, FILE *out) {
     char does[CELL_TEXT_SIZE];
     bool has_usual = !field_is_null(step, "usual_ms");
     const char *words = view_step_detail(step);
-    (void)fprintf(out, "%zu/%zu  %s  %s  %s%s%s%s%s%s\n", index + 1, json_array_size(steps),
-                  what_it_does(step, does), field_text(step, "phase"),
-                  DURATION_TEXT(step, "took_ms"), has_usual ? " (usually " : "",
-                  has_usual ? DURATION_TEXT(step, "usual_ms") : "", has_usual ? ")" : "",
-                  words[0] == '\0' ? "" : "  ", words);
+    prose_print(out, "%zu/%zu  %s  %s  %s%s%s%s%s%s", index + 1, json_array_size(steps),
+                what_it_does(step, does), field_text(step, "phase"), DURATION_TEXT(step, "took_ms"),
+                has_usual ? " (usually " : "", has_usual ? DURATION_TEXT(step, "usual_ms") : "",
+                has_usual ? ")" : "", words[0] == '\0' ? "" : "  ", words);
 }
 
 /* "3/4 restart", or "-" if the run has ended. */

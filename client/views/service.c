@@ -9,12 +9,13 @@
 /* Longer texts are cut, so that one cell doesn't take the whole line. */
 #define MEMBER_TROUBLE_SIZE 512
 #define WORST_CHECK_SIZE 256
+#define PRIMARY_LINE_SIZE 1024
 
 /* What a person has to do about a service. */
 static void print_concerns(const json_t *service, const char *name, FILE *out) {
     const json_t *concerns = json_object_get(service, "concerns");
     for (size_t i = 0; i < json_array_size(concerns); i++) {
-        (void)fprintf(out, "%s: %s\n", name, line_of(json_array_get(concerns, i)));
+        prose_print(out, "%s: %s", name, line_of(json_array_get(concerns, i)));
     }
 }
 
@@ -93,33 +94,35 @@ static const struct column member_columns[] = {
 /* The line above the table of members: which member takes writes, or why none does. */
 static void print_primary(const json_t *set, FILE *out) {
     char rate[CELL_SIZE];
-    (void)fprintf(out, "Replica set %s: ", field_text(set, "name"));
+    char line[PRIMARY_LINE_SIZE] = "";
+    (void)TEXT_APPEND(line, "Replica set %s: ", field_text(set, "name"));
     if (!field_true(set, "read")) {
-        (void)fprintf(out, "no node has read its config\n");
+        (void)TEXT_APPEND(line, "no node has read its config");
     } else if (field_is_null(set, "primary")) {
-        (void)fprintf(out, "no primary takes writes");
+        (void)TEXT_APPEND(line, "no primary takes writes");
         if (json_is_false(json_object_get(set, "majority"))) {
-            (void)fprintf(out, ": %" PRIu64 " of %" PRIu64 " voters answer, no majority",
-                          field_u64(set, "voters_answering"), field_u64(set, "voters"));
+            (void)TEXT_APPEND(line, ": %" PRIu64 " of %" PRIu64 " voters answer, no majority",
+                              field_u64(set, "voters_answering"), field_u64(set, "voters"));
         }
-        (void)fputc('\n', out);
     } else {
         bool fails = field_true(set, "writes_fail");
-        (void)fprintf(
-            out, "%s %s%s%s", field_text(set, "primary"), fails ? "is primary" : "takes writes",
+        (void)TEXT_APPEND(
+            line, "%s %s%s%s", field_text(set, "primary"), fails ? "is primary" : "takes writes",
             field_is_null(set, "primary_region") ? "" : ", in ", field_text(set, "primary_region"));
         if (fails) {
-            (void)fprintf(out, ", but write_check fails (%s)", field_text(set, "write_trouble"));
+            (void)TEXT_APPEND(line, ", but write_check fails (%s)",
+                              field_text(set, "write_trouble"));
         }
         if (!field_is_null(set, "write_age_ms")) {
-            (void)fprintf(out, "; w:majority write %s ago", DURATION_TEXT(set, "write_age_ms"));
+            (void)TEXT_APPEND(line, "; w:majority write %s ago",
+                              DURATION_TEXT(set, "write_age_ms"));
         }
         if (!field_is_null(set, "writes_per_s")) {
-            (void)fprintf(out, "; %s writes/s",
-                          cell_about(json_object_get(set, "writes_per_s"), rate));
+            (void)TEXT_APPEND(line, "; %s writes/s",
+                              cell_about(json_object_get(set, "writes_per_s"), rate));
         }
-        (void)fputc('\n', out);
     }
+    prose_print(out, "%s", line);
 }
 
 static void print_set(const json_t *document, FILE *out) {
@@ -136,19 +139,17 @@ static void print_set(const json_t *document, FILE *out) {
     const json_t *left_out = json_object_get(set, "left_out");
     for (size_t i = 0; i < json_array_size(left_out); i++) {
         const char *host = line_of(json_array_get(left_out, i));
-        (void)fprintf(out, "%s is out of the set since a forced reconfiguration", host);
-        if (view_may_advise(document)) {
-            (void)fprintf(out, ": when it runs, %s", ADVICE(mongo_readmit, service, host));
-        }
-        (void)fputc('\n', out);
+        bool advises = view_may_advise(document);
+        prose_print(out, "%s is out of the set since a forced reconfiguration%s%s", host,
+                    advises ? ": when it runs, " : "",
+                    advises ? ADVICE(mongo_readmit, service, host) : "");
     }
     const json_t *imposing = json_object_get(set, "imposing");
     for (size_t i = 0; i < json_array_size(imposing); i++) {
-        (void)fprintf(
-            out,
-            "%s may have a config of a newer term than the set, which would win: start it "
-            "only with an empty data directory\n",
-            line_of(json_array_get(imposing, i)));
+        prose_print(out,
+                    "%s may have a config of a newer term than the set, which would win: start it "
+                    "only with an empty data directory",
+                    line_of(json_array_get(imposing, i)));
     }
 }
 

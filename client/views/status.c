@@ -28,10 +28,15 @@ bool status_needs_person(const json_t *document) {
     return any;
 }
 
-static void print_in_mood(const char *text, int width, enum mood mood, FILE *out) {
-    bool colour = screen_of(out).colour;
-    (void)fprintf(out, "%s%-*s%s", colour ? screen_colour(mood) : "", width, text,
-                  colour ? SCREEN_PLAIN : "");
+/* The escape sequences around a text in a mood's colour. Both are "" on a screen without colours.
+ */
+struct paint {
+    const char *begin, *end;
+};
+
+static struct paint paint_for(enum mood mood, FILE *out) {
+    return screen_of(out).colour ? (struct paint){screen_colour(mood), SCREEN_PLAIN}
+                                 : (struct paint){"", ""};
 }
 
 void view_summary(const json_t *document, FILE *out) {
@@ -39,35 +44,51 @@ void view_summary(const json_t *document, FILE *out) {
         enum mood mood = field_is_null(document, "level") ? MOOD_GOOD
                          : is_urgent(document)            ? MOOD_BAD
                                                           : MOOD_CARE;
-        print_in_mood(field_text(document, "summary"), 0, mood, out);
-        (void)fputc('\n', out);
+        struct paint paint = paint_for(mood, out);
+        prose_print(out, "%s%s%s", paint.begin, field_text(document, "summary"), paint.end);
     }
+}
+
+/* Nodes of version 0.6.0 and earlier send no title. */
+static const char *title_of(const json_t *concern) {
+    return field_text(concern, field_is_null(concern, "title") ? "word" : "title");
 }
 
 static int widest_word(const json_t *concerns) {
     size_t widest = 0;
     for (size_t i = 0; i < json_array_size(concerns); i++) {
         const json_t *concern = json_array_get(concerns, i);
-        size_t width = field_is_null(concern, "service") ? 0 : strlen(field_text(concern, "word"));
+        size_t width = field_is_null(concern, "service") ? 0 : strlen(title_of(concern));
         widest = width > widest ? width : widest;
     }
     return (int)widest;
 }
 
+/* Whether the summary above the concerns has already offered this concern's command. A text that
+ * ends with the command's purpose, such as "To stop it", would be incomplete without the command.
+ */
+static bool repeats_summary(const json_t *concern, const json_t *document) {
+    const json_t *summary = json_object_get(document, "summary_parts");
+    return field_is(concern, "command", field_text(summary, "command")) &&
+           strcasestr(field_text(concern, "text"), field_text(summary, "purpose")) == NULL;
+}
+
 /* "vetoed  reports: by alice until 04:10:00 UTC, "bad deploy": noctuactl unveto reports"; one about
  * the group is a sentence: "NO QUORUM for 3m12s: ..." */
-static void print_concerns(const json_t *concerns, FILE *out) {
+static void print_concerns(const json_t *document, FILE *out) {
+    const json_t *concerns = json_object_get(document, "concerns");
     int widest = widest_word(concerns);
     for (size_t i = 0; i < json_array_size(concerns); i++) {
         const json_t *concern = json_array_get(concerns, i);
-        const char *word = field_text(concern, "word");
         const char *service = field_text(concern, "service");
-        const char *command = field_text(concern, "command");
-        print_in_mood(word, service[0] == '\0' ? 0 : widest,
-                      is_urgent(concern) ? MOOD_BAD : MOOD_CARE, out);
-        (void)fprintf(out, "%s%s%s%s%s%s\n", service[0] == '\0' ? " " : "  ", service,
-                      service[0] == '\0' ? "" : ": ", field_text(concern, "text"),
-                      command[0] == '\0' ? "" : ": ", command);
+        bool of_service = service[0] != '\0';
+        const char *command =
+            repeats_summary(concern, document) ? "" : field_text(concern, "command");
+        struct paint paint = paint_for(is_urgent(concern) ? MOOD_BAD : MOOD_CARE, out);
+        prose_print(out, "%s%-*s%s%s%s%s%s%s%s", paint.begin, of_service ? widest : 0,
+                    title_of(concern), paint.end, of_service ? "  " : " ", service,
+                    of_service ? ": " : "", field_text(concern, "text"),
+                    command[0] == '\0' ? "" : ": ", command);
     }
 }
 
@@ -102,17 +123,21 @@ static void print_rule_rows(const json_t *services, FILE *out) {
     }
 }
 
-/* "users served in ~53s + copies", or why the service would stay. The key `served` is missing if
+/* "users served in ~53s + scale-up", or why the service would stay. The key `served` is missing if
  * the node runs an older version. During a move, the summary has the time. */
 static const char *as_outlook(struct cell *cell) {
     const json_t *served = json_object_get(cell->row, "served");
-    char on_top[CELL_SIZE];
+    char on_top[CELL_SIZE] = "";
     if (!json_is_object(served) || field_is_null(cell->row, cell->key)) {
         return as_text(cell);
     }
-    (void)join_lines(json_object_get(served, "on_top"), " + ", on_top, sizeof on_top);
-    return cell_printf(cell, "users served in ~%" PRIu64 "s%s%s", field_u64(served, "in_ms") / 1000,
-                       on_top[0] == '\0' ? "" : " + ", on_top);
+    const json_t *parts = json_object_get(served, "on_top");
+    for (size_t i = 0; i < json_array_size(parts); i++) {
+        const char *part = line_of(json_array_get(parts, i));
+        (void)TEXT_APPEND(on_top, " + %s", text_equal(part, "copies") ? "scale-up" : part);
+    }
+    return cell_printf(cell, "users served in ~%" PRIu64 "s%s", field_u64(served, "in_ms") / 1000,
+                       on_top);
 }
 
 /* In the document, the state "moving" stands for any operation, and "confirming" lasts until the
@@ -168,7 +193,7 @@ void view_status(const json_t *document, FILE *out) {
     }
     (void)fputc('\n', out);
     view_line(document, "caches", out);
-    print_concerns(json_object_get(document, "concerns"), out);
+    print_concerns(document, out);
     print_rule_rows(json_object_get(document, "services"), out);
     table_show(table_of(service_columns, document, "services"), out);
     if (field_u64(nodes, "seen") < field_u64(nodes, "total") &&

@@ -38,7 +38,7 @@ void view_lack_of(const json_t *document, const char *noun, FILE *out) {
 
 void view_line(const json_t *document, const char *key, FILE *out) {
     if (field_text(document, key)[0] != '\0') {
-        (void)fprintf(out, "%s\n", field_text(document, key));
+        prose_print(out, "%s", field_text(document, key));
     }
 }
 
@@ -46,7 +46,7 @@ void view_list(const json_t *array, const char *head, FILE *out) {
     for (size_t i = 0; i < json_array_size(array); i++) {
         json_t *item = json_array_get(array, i);
         if (json_is_string(item)) {
-            (void)fprintf(out, "%s%s\n", i == 0 ? head : "  ", line_of(item));
+            prose_print(out, "%s%s", i == 0 ? head : "  ", line_of(item));
         }
     }
 }
@@ -72,16 +72,17 @@ static const struct column step_columns[] = {
     {0},
 };
 
-/* Prints the regions of a plan or a move: "us-east-1 -> us-west-2". The kind "standby" only lowers
- * the number of copies, so it gets other words. */
-static void print_regions(const json_t *document, FILE *out) {
+/* Writes the regions of a plan or a move: "us-east-1 -> us-west-2". The kind "standby" only lowers
+ * the number of copies, so it gets other words. Returns `text`. */
+static const char *say_regions(const json_t *document, char text[PLAN_CELL_SIZE]) {
     const char *from = field_text(document, "from");
     const char *to = field_text(document, "to");
     if (field_is(document, "kind", "standby")) {
-        (void)fprintf(out, "lower the copies in %s (%s stays active)", to, from);
+        (void)snprintf(text, PLAN_CELL_SIZE, "lower the copies in %s (%s stays active)", to, from);
     } else {
-        (void)fprintf(out, "%s%s%s", from, from[0] == '\0' ? "" : " -> ", to);
+        (void)snprintf(text, PLAN_CELL_SIZE, "%s%s%s", from, from[0] == '\0' ? "" : " -> ", to);
     }
+    return text;
 }
 
 const char *view_result(const json_t *move) {
@@ -94,8 +95,8 @@ void view_rule_rows(const json_t *document, const char *head, const char *verb, 
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
         const char *region = field_text(row, "region");
-        (void)fprintf(out, "%sRule %s %s%s%s: %s\n", head, field_text(row, "row"), verb,
-                      region[0] == '\0' ? "" : " for ", region, field_text(row, "text"));
+        prose_print(out, "%sRule %s %s%s%s: %s", head, field_text(row, "row"), verb,
+                    region[0] == '\0' ? "" : " for ", region, field_text(row, "text"));
     }
 }
 
@@ -105,18 +106,19 @@ void view_execution(const json_t *execution, bool has_concerns, FILE *out) {
     }
     const char *phase = field_text(execution, "phase");
     bool ended = text_equal(phase, "ended");
-    (void)fprintf(out, "%s %s: ", ended ? "Last" : "Open", field_text(execution, "kind"));
-    print_regions(execution, out);
-    (void)fprintf(out, "  epoch %" PRIu64 "  by %s  %s\n", field_u64(execution, "epoch"),
-                  field_text(execution, "actor"), ended ? view_result(execution) : phase);
+    char regions[PLAN_CELL_SIZE];
+    prose_print(out, "%s %s: %s  epoch %" PRIu64 "  by %s  %s", ended ? "Last" : "Open",
+                field_text(execution, "kind"), say_regions(execution, regions),
+                field_u64(execution, "epoch"), field_text(execution, "actor"),
+                ended ? view_result(execution) : phase);
     const json_t *course = json_object_get(execution, "course");
     if (json_is_object(course) && !(has_concerns && field_true(course, "held"))) {
-        (void)fprintf(out, "%s\n", field_text(course, "text"));
+        prose_print(out, "%s", field_text(course, "text"));
     }
     char dead[1024];
     (void)join_lines(json_object_get(execution, "declared_dead"), ", ", dead, sizeof dead);
     if (dead[0] != '\0') {
-        (void)fprintf(out, "Declared dead: %s\n", dead);
+        prose_print(out, "Declared dead: %s", dead);
     }
     table_show(table_of(step_columns, execution, "steps"), out);
 }
@@ -125,11 +127,11 @@ void view_errors(const json_t *document, FILE *out) {
     const json_t *rows = json_object_get(document, "errors");
     for (size_t i = 0; i < json_array_size(rows); i++) {
         const json_t *row = json_array_get(rows, i);
-        (void)fprintf(out,
-                      "Failed probes in %s: %" PRIu64 "%% lately (check %s), at worst %" PRIu64
-                      "%% in 24 hours.\n",
-                      field_text(row, "region"), field_u64(row, "percent"),
-                      field_text(row, "check"), field_u64(row, "day_percent"));
+        prose_print(out,
+                    "Failed probes in %s: %" PRIu64 "%% lately (check %s), at worst %" PRIu64
+                    "%% in 24 hours.",
+                    field_text(row, "region"), field_u64(row, "percent"), field_text(row, "check"),
+                    field_u64(row, "day_percent"));
     }
 }
 
@@ -185,13 +187,24 @@ static void print_closed_gates(const json_t *document, FILE *out) {
     json_decref(closed);
 }
 
+static void print_evidence(const json_t *entries, FILE *out) {
+    if (json_array_size(entries) == 0) {
+        return;
+    }
+    char numbers[PLAN_CELL_SIZE] = "";
+    for (size_t i = 0; i < json_array_size(entries); i++) {
+        (void)TEXT_APPEND(numbers, " %" JSON_INTEGER_FORMAT,
+                          json_integer_value(json_array_get(entries, i)));
+    }
+    prose_print(out, "Evidence: log entries%s.", numbers);
+}
+
 static void print_explanation(const json_t *document, bool with_gates, FILE *out) {
     const char *why = field_text(document, "why");
     const char *outage = field_text(document, "outage");
-    (void)fprintf(out, "%s%s%s\n", field_text(document, "headline"), why[0] == '\0' ? "" : ": ",
-                  why);
+    prose_print(out, "%s%s%s", field_text(document, "headline"), why[0] == '\0' ? "" : ": ", why);
     if (outage[0] != '\0') {
-        (void)fprintf(out, "%s%s\n", outage, outage[strlen(outage) - 1] == '?' ? "" : ".");
+        prose_print(out, "%s%s", outage, outage[strlen(outage) - 1] == '?' ? "" : ".");
     }
     view_rule_rows(document, "", "holds", out);
     if (with_gates) {
@@ -203,23 +216,11 @@ static void print_explanation(const json_t *document, bool with_gates, FILE *out
     view_list(json_object_get(document, "unmade_checks"), "Not checked:\n  ", out);
     const char *loss = field_text(json_object_get(document, "loss"), "text");
     if (loss[0] != '\0') {
-        (void)fprintf(out, "Loss: %s.\n", loss);
+        prose_print(out, "Loss: %s.", loss);
     }
-    const char *sent = field_text(document, "sent");
-    const json_t *evidence = json_object_get(document, "evidence");
-    if (sent[0] != '\0') {
-        (void)fprintf(out, "%s", sent);
-    }
-    if (json_array_size(evidence) > 0) {
-        (void)fprintf(out, "%sEvidence: log entries", sent[0] == '\0' ? "" : " ");
-        for (size_t i = 0; i < json_array_size(evidence); i++) {
-            (void)fprintf(out, " %" JSON_INTEGER_FORMAT,
-                          json_integer_value(json_array_get(evidence, i)));
-        }
-        (void)fputc('.', out);
-    }
-    if (sent[0] != '\0' || json_array_size(evidence) > 0) {
-        (void)fputc('\n', out);
+    view_line(document, "sent", out);
+    if (with_gates) {
+        print_evidence(json_object_get(document, "evidence"), out);
     }
     view_list(json_object_get(document, "choices"), "Choices:\n  ", out);
     /* An earlier operation that went well says nothing about a new outage. */
@@ -237,8 +238,15 @@ void view_explain_with_gates(const json_t *document, FILE *out) {
     print_explanation(document, true, out);
 }
 
+/* An adoption's step has the old and the new fence in these keys, which only the protocol needs. */
 static const char *as_change(struct cell *cell) {
+    if (field_is(cell->row, "kind", "adopt")) {
+        return "gets this group's fence";
+    }
     const char *then = field_text(cell->row, "then");
+    if (field_is(cell->row, "now", "-")) {
+        return then;
+    }
     (void)snprintf(cell->text, PLAN_CELL_SIZE, "%s%s%s", field_text(cell->row, "now"),
                    then[0] == '\0' ? "" : " -> ", then);
     return cell->text;
@@ -262,14 +270,14 @@ static void print_served(const json_t *served, const char *since, const char *re
     if (!json_is_object(served)) {
         return;
     }
-    (void)fprintf(out, "%s, %s serves all users in %s:\n", since, region,
-                  field_text(served, "text"));
+    prose_print(out, "%s, %s serves all users in %s:", since, region, field_text(served, "text"));
+    char sum[PLAN_CELL_SIZE] = "";
     for (size_t i = 0; i < json_array_size(parts); i++) {
         const json_t *part = json_array_get(parts, i);
-        (void)fprintf(out, "%s%s %" PRIu64 "s", i == 0 ? "  " : " + ", field_text(part, "part"),
-                      field_u64(part, "ms") / 1000);
+        (void)TEXT_APPEND(sum, "%s%s %" PRIu64 "s", i == 0 ? "" : " + ", field_text(part, "part"),
+                          field_u64(part, "ms") / 1000);
     }
-    (void)fputc('\n', out);
+    prose_print(out, "  %s", sum);
 }
 
 void view_plan(const json_t *document, FILE *out) {
@@ -277,42 +285,46 @@ void view_plan(const json_t *document, FILE *out) {
     const json_t *served = json_object_get(document, "served");
     const char *to = field_text(document, "to");
     char rto[CELL_SIZE];
-    print_regions(document, out);
-    (void)fprintf(out, "  epoch %" PRIu64 " -> %" PRIu64 "  plan %s", field_u64(epoch, "old"),
-                  field_u64(epoch, "new"), field_text(document, "plan"));
+    char regions[PLAN_CELL_SIZE];
+    char times[CELL_SIZE] = "";
     if (!json_is_object(served) && !field_is_null(document, "expected_ms")) {
-        (void)fprintf(out, "  expected ~%s", DURATION_TEXT(document, "expected_ms"));
+        (void)TEXT_APPEND(times, "  expected ~%s", DURATION_TEXT(document, "expected_ms"));
     }
     if (field_u64(document, "rto_ms") != 0 && !field_is(document, "kind", "standby")) {
-        (void)fprintf(out, "  RTO %s", DURATION_TEXT(document, "rto_ms"));
+        (void)TEXT_APPEND(times, "  RTO %s", DURATION_TEXT(document, "rto_ms"));
     }
-    (void)fputc('\n', out);
+    prose_print(out, "%s  epoch %" PRIu64 " -> %" PRIu64 "  plan %s%s",
+                say_regions(document, regions), field_u64(epoch, "old"), field_u64(epoch, "new"),
+                field_text(document, "plan"), times);
     print_served(served, "Once this move begins", to, out);
     print_served(json_object_get(document, "served_after_outage"), "If the active region dies", to,
                  out);
     /* A node of an older version tells only the time to the decision. */
     if (served == NULL && field_u64(document, "rto_ms") != 0 &&
         field_u64(document, "decision_ms") != 0) {
-        (void)fprintf(
-            out, "An automatic failover takes up to %s more, to detect and confirm the outage.\n",
-            text_from_duration_ms(field_u64(document, "decision_ms"), rto));
+        prose_print(out,
+                    "An automatic failover takes up to %s more, to detect and confirm the outage.",
+                    text_from_duration_ms(field_u64(document, "decision_ms"), rto));
     }
     table_show(table_of(plan_columns, document, "steps"), out);
     if (field_is(document, "kind", "adopt")) {
         (void)fputs("The service's DNS records don't change.\n", out);
     }
+    if (!field_is_null(document, "interruption")) {
+        prose_print(out, "Interruption: %s", field_text(document, "interruption"));
+    }
     const char *loss = field_text(json_object_get(document, "loss"), "text");
-    (void)fprintf(out, "Gates: %" PRIu64 " of %" PRIu64 " pass.%s%s%s\n",
-                  field_u64(document, "passing"), field_u64(document, "total"),
-                  loss[0] == '\0' ? "" : " Loss: ", loss, loss[0] == '\0' ? "" : ".");
+    prose_print(out, "Gates: %" PRIu64 " of %" PRIu64 " pass.%s%s%s",
+                field_u64(document, "passing"), field_u64(document, "total"),
+                loss[0] == '\0' ? "" : " Loss: ", loss, loss[0] == '\0' ? "" : ".");
     const json_t *gates = json_object_get(document, "gates");
     for (size_t i = 0; i < json_array_size(gates); i++) {
         const json_t *gate = json_array_get(gates, i);
         const char *result = field_text(gate, "result");
         if (text_equal(result, "FAIL") || text_equal(result, "skipped")) {
-            (void)fprintf(out, "  %s %s: %s (limit %s); it passes when %s\n",
-                          field_text(gate, "gate"), result, field_text(gate, "value"),
-                          field_text(gate, "limit"), field_text(gate, "doc"));
+            prose_print(out, "  %s %s: %s (limit %s); it passes when %s", field_text(gate, "gate"),
+                        result, field_text(gate, "value"), field_text(gate, "limit"),
+                        field_text(gate, "doc"));
         }
     }
     view_list(json_object_get(document, "choices"), "Choices:\n  ", out);
@@ -337,18 +349,18 @@ const char *view_activity(const char *kind) {
 void view_event(const json_t *event, FILE *out) {
     bool timed = !field_is_null(event, "took_ms");
     const char *activity = view_activity(field_text(event, "operation"));
-    (void)fprintf(out, "%.12s  %-12s %s%s%s%s%s", time_of_day(field_text(event, "at")),
-                  activity != NULL ? activity : field_text(event, "kind"),
-                  field_text(event, "service"), field_text(event, "service")[0] == '\0' ? "" : "  ",
-                  field_text(event, "text"), timed ? "  " : "",
-                  timed ? DURATION_TEXT(event, "took_ms") : "");
-    /* An event stays one line, so it gets only the rows' names. */
+    /* An event stays short, so it gets only the rows' names. */
     const json_t *rows = json_object_get(event, "rule_rows");
+    char names[PLAN_CELL_SIZE] = "";
     for (size_t i = 0; i < json_array_size(rows); i++) {
-        (void)fprintf(out, "%s%s", i == 0 ? "; rule " : ", ",
-                      field_text(json_array_get(rows, i), "row"));
+        (void)TEXT_APPEND(names, "%s%s", i == 0 ? "; rule " : ", ",
+                          field_text(json_array_get(rows, i), "row"));
     }
-    (void)fputc('\n', out);
+    const char *service = field_text(event, "service");
+    prose_print(out, "%.12s  %-12s %s%s%s%s%s%s", time_of_day(field_text(event, "at")),
+                activity != NULL ? activity : field_text(event, "kind"), service,
+                service[0] == '\0' ? "" : "  ", field_text(event, "text"), timed ? "  " : "",
+                timed ? DURATION_TEXT(event, "took_ms") : "", names);
 }
 
 /* A row of the history that moved nothing has no epoch. */
@@ -389,8 +401,8 @@ static void print_blocked_failovers(const json_t *events, FILE *out) {
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
         const char *at = field_text(event, "at");
-        (void)fprintf(out, "%.10s %.5s  %s couldn't fail over %s\n", at, time_of_day(at),
-                      field_text(event, "service"), field_text(event, "text"));
+        prose_print(out, "%.10s %.5s  %s couldn't fail over %s", at, time_of_day(at),
+                    field_text(event, "service"), field_text(event, "text"));
         view_rule_rows(event, "  ", "held", out);
     }
 }
@@ -403,7 +415,7 @@ void view_history(const json_t *document, FILE *out) {
     for (size_t i = 0; i < json_array_size(damage); i++) {
         const json_t *event = json_array_get(damage, i);
         const char *at = field_text(event, "at");
-        (void)fprintf(out, "%.10s %.5s  %s\n", at, time_of_day(at), field_text(event, "text"));
+        prose_print(out, "%.10s %.5s  %s", at, time_of_day(at), field_text(event, "text"));
     }
 }
 
@@ -479,7 +491,6 @@ static const struct column ready_columns[] = {
 static void print_ready_rows(const json_t *rows, FILE *out) {
     struct table table = table_with_columns(ready_columns);
     table_add_array(&table, ready_columns, rows, NULL);
-    table.wraps_trouble = true; /* the advice is at the end of a warning */
     table_show(table, out);
 }
 
@@ -488,10 +499,10 @@ void view_ready(const json_t *document, FILE *out) {
     json_t *rows = without_open_gates(json_object_get(document, "rows"), "what", &passing);
     print_ready_rows(rows, out);
     if (passing > 0) {
-        (void)fprintf(out,
-                      "For an automatic failover, %zu gates pass; --gates shows them. Manual moves "
-                      "have fewer.\n",
-                      passing);
+        prose_print(out,
+                    "For an automatic failover, %zu gates pass; --gates shows them. Manual moves "
+                    "have fewer.",
+                    passing);
     }
     json_decref(rows);
 }

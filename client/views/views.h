@@ -3,6 +3,7 @@
 #define CLIENT_VIEWS_H
 
 #include "columns.h"
+#include "prose.h"
 
 void view_status(const json_t *document, FILE *out);
 /* Like view_status, but services with alike concerns share a line. With `merges_table`, so do alike

@@ -77,6 +77,7 @@ DEFINE_TABLE(report_head_table, struct report, report_head,
     ROW_BOOL(struct report, has_refused_files),
     ROW_BOOL(struct report, has_broken_config),
     ROW_BOOL(struct report, has_older_crl),
+    ROW_TEXT(struct report, key_for_restart),
 );
 
 DEFINE_TABLE(report_window_table, struct report_window, observed_window,

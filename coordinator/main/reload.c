@@ -1,6 +1,6 @@
 /* Reloads the configuration and the certificates at SIGHUP. Everything is read and checked first,
- * and then applied as a whole. If a key has changed that needs a restart, the change is logged but
- * not applied. */
+ * and then applied as a whole. If a key has changed that needs a restart, the change isn't applied,
+ * and `status` says so. */
 #include "main/node.h"
 
 #include <stdlib.h>
@@ -53,6 +53,7 @@ static void apply_reloaded_config(struct noctuad *node, const struct node_config
                                   struct tls_identity *identity) {
     const char *key = "";
     bool whole = config_can_reload(&node->config, next, &key);
+    (void)TEXT_COPY(node->key_for_restart, whole ? "" : key);
     node_use_identity(node, identity);
     node->config.alarm = next->alarm;
     node->config.heartbeat = next->heartbeat;

@@ -93,6 +93,9 @@ static void report_own_troubles(const struct noctuad *node, struct report *repor
         report->has_broken_config = node->has_broken_config;
         report->has_older_crl = node->has_older_crl;
     }
+    if (level_has(level, FEATURE_REPORTED_RESTARTS)) {
+        (void)TEXT_COPY(report->key_for_restart, node->key_for_restart);
+    }
     (void)TEXT_COPY(report->unread_secret,
                     level_has(level, FEATURE_UNREAD_SECRETS) ? node->alarms.unread_secret : "");
     report->unwritable_latches =

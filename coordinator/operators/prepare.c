@@ -16,10 +16,9 @@ static bool may_be_prepared(struct operator_request *request, const struct facts
     const struct service *s = &state->services[service];
     const char *home = region_name(state, spec->home);
     if (!spec_has_latch(spec)) {
-        request_fail(
-            request, EXIT_CODE_REFUSED, "NOT_FOUND",
-            "%s has no `latch` in its spec: docs/topics/dns.md#the-latch shows how to add one",
-            s->name);
+        request_fail(request, EXIT_CODE_REFUSED, "NOT_FOUND",
+                     "%s has no `latch` in its spec: docs/topics/latch.md shows how to add one",
+                     s->name);
     } else if (!service_is_managed(s)) {
         request_fail(request, EXIT_CODE_REFUSED, "NOT_ADOPTED", "first: %s",
                      execution_is_open(&s->execution) ? ADVICE(watch, s->name)

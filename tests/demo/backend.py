@@ -19,8 +19,8 @@ class Backend:
         self.writer_class = writer_class
         self.primaries = self.writer = self.written = self.config_version = None
         deployment.set_room(4)  # until add_machines
-        say(f"A replica set ({replica_set.words}): {', '.join(replica_set.REGIONS)}.")
-        say(f"A Deployment ({deployment.words}): {REPLICAS[DEAD]} replicas in {DEAD}, {REPLICAS[NEW]} in {NEW}.")
+        say(f"The service has a MongoDB replica set ({replica_set.words}), with five members in three regions.")
+        say(f"It runs on Kubernetes ({deployment.words}): {REPLICAS[DEAD]} pods in {DEAD}, {REPLICAS[NEW]} in {NEW}.")
 
     def section(self):
         """Of the spec."""
@@ -66,12 +66,16 @@ class Backend:
 
     def rows_of_set(self, events, died_at):
         """Its steps with the times of `noctuactl watch`, and what the set itself and its client saw."""
-        rows = [(wall(e), e["subject"], f"{e['kind']}{': ' if e['detail'] else ''}{e['detail'] or ''}")
-                for e in events if e["subject"] in ("promote", "write", "prefer")
-                and e["kind"] in ("done", "refused", "unknown")]
-        rows += [(at, "primary", f"{host} takes writes, in {region}") for at, (host, region) in self.primaries.changes]
-        rows.append((self.written["gap_end_unix_ms"] / 1000, "writes",
-                     f"the application's go on, after {self.written['gap_ms'] / 1000:.1f} s"))
+        meanings = {"promote": f"Noctua has promoted a member in {NEW}",
+                    "write": "a majority has acknowledged Noctua's test write",
+                    "prefer": f"the members in {NEW} now have the highest priority"}
+        rows = [(wall(e), "database", meanings[e["subject"]] if e["kind"] == "done" else f"{e['kind']}: {e['text']}")
+                for e in events if e["subject"] in meanings and e["kind"] in ("done", "refused", "unknown")]
+        decided_at = wall(find(events, "moving"))
+        rows += [(at, "database", f"the primary is in {region}" + ", by MongoDB's own election" * (at < decided_at))
+                 for at, (_, region) in self.primaries.changes]
+        rows.append((self.written["gap_end_unix_ms"] / 1000, "database",
+                     f"the application can write again, after {self.written['gap_ms'] / 1000:.1f} s"))
         return [row for row in rows if row[0] >= died_at]
 
     def rows_of_capacity(self, events):
@@ -79,8 +83,8 @@ class Backend:
         before, after = self.deployment.scaled()
         asked, enough, ready = (find(events, kind, subject=step) for kind, step in
                                 (("attempt", "scale-app"), ("done", "capacity"), ("done", "scale-app")))
-        return [(wall(asked), "capacity", f"replicas {before} -> {after} in {NEW}"),
-                (wall(enough), "capacity", "enough of them are ready: users may come"),
+        return [(wall(asked), "capacity", f"Noctua scales {NEW} up from {before} to {after} pods"),
+                (wall(enough), "capacity", "enough pods are ready for the users"),
                 (wall(ready), "capacity", ready["detail"])]
 
     def check_moved(self, region):
@@ -97,11 +101,10 @@ class Backend:
     def check_writes(self):
         written = self.written
         assert written["lost"] == 0, f"{written['lost']} acknowledged writes are lost"
-        say(f"The application: {written['acknowledged']} writes acknowledged (w:majority), "
-            f"{written['lost']} lost, longest gap {written['gap_ms'] / 1000:.1f} s")
+        say(f"The application made {written['acknowledged']} majority writes meanwhile, and lost none.")
         if "alone" in written:
-            say(f"Beside them: {written['alone']} with w:1, {written['alone_lost']} rolled back; "
-                f"{written['rate']} writes a second in all")
+            say(f"Of its {written['alone']} writes with w:1, {written['alone_lost']} were rolled back. "
+                f"It made {written['rate']} writes a second in all.")
 
     def hints(self):
         return [*self.deployment.hints(), *self.replica_set.hints(), f"the replica set: '{self.replica_set.uri}'"]

@@ -3,7 +3,6 @@
 import contextlib
 import functools
 import json
-import time
 
 import noctua
 
@@ -37,9 +36,8 @@ def running_group(site, keep):
     """The nodes run. If all else went well, what the sanitizers found fails the demo."""
     group = site.group
     try:
-        begin = time.monotonic()
-        leader = group.start().wait_for_leader()
-        say(f"Three nodes over TLS 1.3; {leader.name} leads after {(time.monotonic() - begin) * 1000:.0f} ms.")
+        group.start().wait_for_leader()
+        say(f"Noctua's nodes run: n1 in {DEAD}, n2 in {NEW} and n3 in {WITNESS}.")
         say(f"The web page: {site.page}{'' if keep else '  (it ends with the demo; see KEEP=1)'}")
         group.wait_for_level()
         yield group

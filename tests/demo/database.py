@@ -48,6 +48,7 @@ def play(directory, variant):
             with open(node.config, "a", encoding="utf-8") as config:
                 config.write(f"programs: {pair.programs}\n")
         group = running.enter_context(running_group(site, variant.keep))
+        say("This demo's timers are shortened: it confirms an outage for 3s, not for 30s.")
         group.apply_spec(site.spec(variant, "3s", postgres.SPEC.format("")))
         group.adopt()
         noctua.wait_until(lambda: group.ctl("plan", "nocturnal", "--to", NEW, check=False).returncode == 0, 60,

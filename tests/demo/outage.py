@@ -16,13 +16,17 @@ from common import DEAD, NEW, keep_running, run_ctl, running_group, say
 
 
 def start_service(group, site, backend, variant):
-    group.apply_spec(site.spec(variant, "5s" if variant.real_servers else "3s", backend.section()))
+    confirm = "5s" if variant.real_servers else "3s"
+    say(f"This demo's timers are shortened: it confirms an outage for {confirm}, not for 30s.")
+    group.apply_spec(site.spec(variant, confirm, backend.section()))
     backend.wait_for_set(group)
     group.adopt()
     group.wait_for_health()
     backend.wait_for_replicas(group)
     site.finish_setup()
     run_ctl(group, "status")
+    if variant.mode == "auto":
+        say(f"\n{site.ABOUT_ESTIMATE}")
 
 
 def kill_region(group, site, backend):
@@ -48,7 +52,7 @@ def check_fences(group, site, epoch):
     node = group.wait_for_leader()
     node.wait_to_route_to(NEW)
     assert node.get(f"/services/nocturnal/regions/{DEAD}/active")[0] == 503
-    say(f"\n{site.LEDGER}: {len(fences)} effects, each once: {', '.join(fences)}")
+    say(f"\n{site.LEDGER} shows that the failover changed the zone exactly once.")
 
 
 def show_move(group, site, backend, death):
@@ -62,13 +66,12 @@ def show_move(group, site, backend, death):
     events = timeline.events_of(group, epoch)
     timeline.show([death, *timeline.rows_of_group(group, events, epoch, died_at), *backend.rows(events, died_at),
                    *site.rows(events, died_at)], died_at)
-    run_ctl(group, "explain", "nocturnal")
     run_ctl(group, "history")
     check_fences(group, site, epoch)
     backend.check_moved(NEW)
     site.report(died_at, NEW)
     by_latch = " A latch moved its users while Route 53 took no changes." if site.has_latch else ""
-    return f"the region died, the service moved{backend.with_data}, every step once.{by_latch}"
+    return f"the region died, and the service moved{backend.with_data} to {NEW}.{by_latch}"
 
 
 def show_would_have(group, site, backend, died_at):
@@ -80,7 +83,7 @@ def show_would_have(group, site, backend, died_at):
     run_ctl(group, "history")
     assert len(site.fences()) == 1, "mode observe has touched the target"
     site.check_answer(DEAD)
-    say(f"\n{site.LEDGER}: the adoption's fence and nothing else.")
+    say(f"\n{site.LEDGER} shows that the record never changed.")
     backend.check_untouched(died_at)
     site.report(died_at, None)
     return "the region died, and mode observe says what it would have done."

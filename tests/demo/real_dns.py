@@ -49,6 +49,7 @@ def version_of(server):
 
 class Site:
     LEDGER = "Knot's journal"
+    ABOUT_ESTIMATE = "That estimate is for the slowest user, and allows for an election."
     victims = ("its web server",)
     has_latch = False
 
@@ -91,7 +92,7 @@ class Site:
         return servers
 
     def spec(self, variant, confirm, extra):
-        say(f"\nThe service has `confirm: {confirm}` (the default is 30s), and this record:\n{DNS_SECTION.rstrip()}")
+        say(f"\nThe service has this record:\n{DNS_SECTION.rstrip()}")
         return f"""version: 1
 regions: {{{DEAD}: {{}}, {NEW}: {{}}, {WITNESS}: {{role: witness}}}}
 services:
@@ -137,9 +138,9 @@ services:
     def rows(self, events, died_at):
         failed, served = self.user.outage(died_at)
         return [(failed[0].ended, "user", f"FAILS at {failed[0].address}: {failed[0].outcome}"),
-                (wall(find(events, "accepted", subject="dns")), "accepted", "the primary took the signed update"),
-                (wall(find(events, "done", subject="dns")), "proved", "by reading the fence"),
-                *((follower.first_saw([WEB[NEW]]), "dig", f"the {name} answers {WEB[NEW]}")
+                (wall(find(events, "accepted", subject="dns")), "DNS", "the primary took the signed update"),
+                (wall(find(events, "done", subject="dns")), "done", "Noctua has read its change back"),
+                *((follower.first_saw([WEB[NEW]]), "DNS", f"the {name} answers {WEB[NEW]}")
                   for name, follower in self.answers.items()),
                 (served.ended, "user", f"SERVED AGAIN at {served.address}, which the resolver now answers: "
                                        f"{served.outcome}")]

@@ -169,7 +169,9 @@ class ControlPlane:
 class Site:
     """A zone at the test world's Route 53, and a load balancer in front of each of the world's regions."""
 
-    LEDGER = "The target's ledger"
+    LEDGER = "The simulated Route 53"
+    ABOUT_ESTIMATE = ("That estimate allows 60 s for the real Route 53, and 60 s for DNS caches.\n"
+                      "The simulated Route 53 answers at once, and this demo has no caches.")
 
     def __init__(self, directory, variant, running, backend_url=None):
         self.directory = directory
@@ -222,9 +224,9 @@ class Site:
     def rows(self, events, _):
         address = noctua.ADDRESSES[NEW]
         return [*(self.control.rows(events) if self.has_latch else []),
-                (wall(find(events, "accepted", subject="dns")), "accepted", "Route 53 took it"),
-                (self.answers.first_saw([address]), "serving", f"dig {noctua.DOMAIN} -> {address}"),
-                (wall(find(events, "done", subject="dns")), "INSYNC", "proved by reading")]
+                (wall(find(events, "accepted", subject="dns")), "DNS", "Route 53 has accepted the new record"),
+                (self.answers.first_saw([address]), "DNS", f"{noctua.DOMAIN} now leads to {NEW}"),
+                (wall(find(events, "done", subject="dns")), "done", "all of Route 53's name servers have the change")]
 
     def fences(self):
         """The fence after each effect. Fails if an effect came twice or out of order."""

@@ -59,16 +59,15 @@ def events_of(group, epoch):
 def rows_of_group(group, events, epoch, died_at):
     """From the first opinion to the switch."""
     since = [e for e in events_of(group, epoch - 1) + events if wall(e) >= died_at - 0.001]
-    rows = [(wall(e), "opinion", e["text"]) for e in since if e["kind"] == "opinion" and e["region"] == DEAD]
+    rows = [(wall(e), "notice", e["text"]) for e in since if e["kind"] == "opinion" and e["region"] == DEAD]
     suspect, moving = find(since, "suspect"), find(events, "moving")
     results = [gate["result"] for gate in group.ask("explain", "nocturnal")["gates"]]
-    return [*rows, (wall(suspect), "suspect", suspect["text"]),
-            (wall(moving), "gates", f"{results.count('pass')} pass, {results.count('FAIL')} fail"),
-            (wall(moving), "decided", f"epoch {epoch}, {NEW}"),
-            (wall(find(events, "switch")), "switch", f"endpoints answer {NEW}")]
+    return [*rows, (wall(suspect), "confirm", "the nodes agree, and the countdown begins"),
+            (wall(moving), "decided", f"{results.count('pass')} safety checks pass: fail over to {NEW}"),
+            (wall(find(events, "switch")), "switch", f"{NEW} is now the active region")]
 
 
 def show(rows, died_at):
-    say("\n     MS  WHAT")
+    say("\nSECONDS  WHAT")
     for when, what, words in sorted(rows, key=lambda row: row[0]):
-        say(f"{(when - died_at) * 1000:7.0f}  {what:<9} {words}")
+        say(f"{when - died_at:7.2f}  {what:<9} {words}")

@@ -191,6 +191,19 @@ def test_a_move_before_during_and_after(browser, tmp_path):
             look_at_run(tab, group)
 
 
+def test_an_earlier_move_is_not_told_below_a_countdown(browser, tmp_path):
+    with scene.running_group(tmp_path) as group:
+        scene.apply(group, [scene.plain_service(group.world, "files")])
+        group.adopt("files")
+        group.wait_for_health(60, "files")
+        group.ctl("switchover", "files", "--yes", "--wait")
+        with Tab(browser, f"http://{group.nodes['n3'].http}/") as tab:
+            tab.wait_for(".lately", f"files moved to {NEXT}")
+            group.world.region(f"{NEXT}/http", "status:503")
+            tab.wait_for("h1", f"files moves to {HOME} in")
+            assert tab.texts(".lately") == []
+
+
 def test_without_a_quorum_and_without_the_node(browser, tmp_path):
     with scene.running_group(tmp_path) as group:
         scene.apply(group, [scene.plain_service(group.world, "files")])

@@ -25,7 +25,7 @@ static const struct value_row zone_rows[] = {
             "name, or an own zone's name"},
     {"latch", VALUE_OTHER,
      .doc = "as {REGION: BUCKET}: moves traffic to that region even while Route 53 takes no "
-            "changes (see the [latch](../topics/dns.md#the-latch))",
+            "changes (see the [latch](../topics/latch.md))",
      .by_name = true},
     {"mode", VALUE_OTHER, .unlisted = true, .doc = "leave it out: it can only be [records]",
      .schema = "{\"type\": \"array\", \"items\": {\"const\": \"records\"}}"},
@@ -35,7 +35,7 @@ static const struct value_row zone_rows[] = {
 const struct value_table spec_zone_keys = {zone_rows, ARRAY_LENGTH(zone_rows), "dns"};
 
 /* --- the latch: the bucket with the object that moves traffic while records can't be changed
- * (docs/topics/dns.md#the-latch) --- */
+ * (docs/topics/latch.md) --- */
 
 #define BUCKET_MIN 3 /* S3 user guide, "Bucket naming rules" */
 

@@ -12,7 +12,7 @@ export const LEVEL_TONES = { now: "bad", soon: "watch", know: "idle" };
 
 /** "NO QUORUM" and "vetoed" become "No quorum" and "Vetoed". @param {Concern} concern */
 export function concernTitle(concern) {
-    const word = concern.word.toLowerCase().replace(/\bdns\b/, "DNS");
+    const word = (concern.title ?? concern.word).toLowerCase().replace(/\bdns\b/, "DNS");
     return word.charAt(0).toUpperCase() + word.slice(1);
 }
 

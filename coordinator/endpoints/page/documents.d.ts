@@ -41,6 +41,8 @@ interface SentenceParts {
 
 interface Concern {
     word: string;
+    /** What people see in place of the word. An older leader sends none. */
+    title?: string;
     level: Level;
     service: string | null;
     /** The region whose outage this is about. */

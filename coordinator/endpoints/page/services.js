@@ -95,10 +95,11 @@ export function isInTrouble(service) {
         ["confirming", "blocked", "suspect", "looks-down", "moving"].includes(service.state);
 }
 
-/** Says when the last user is served, as in "in about 53 s + copies". Returns "" if that isn't known.
+/** Says when the last user is served, as in "in about 53 s + scale-up". Returns "" if that isn't known.
  * @param {Service} service */
 function servedWords({ served }) {
-    return served ? [`in about ${served.in_ms / 1000}\u00a0s`, ...served.on_top].join(" + ") : "";
+    const onTop = served?.on_top.map((part) => (part === "copies" ? "scale-up" : part)) ?? [];
+    return served ? [`in about ${served.in_ms / 1000}\u00a0s`, ...onTop].join(" + ") : "";
 }
 
 /** @param {Service} service @param {number} now */
@@ -139,12 +140,13 @@ function movedAt({ move, ended_at: at }, now) {
 }
 
 /** Lists the recent moves, because a person who is woken up needs to know what has happened. The summary tells of
- * failovers itself, unless something more pressing takes their place. @param {Group} group */
+ * failovers itself, unless something more pressing takes their place. A service in new trouble is left out,
+ * because its last move would seem to contradict the summary. @param {Group} group */
 export function latelyLine(group) {
     const now = Date.parse(group.wall_at);
     const isPressed = group.concerns.some(({ level, alarm }) => level === "now" || alarm === "moving");
     const moved = group.services.filter((service) =>
-        movedAt(service, now) !== null && (isPressed || service.move?.kind !== "failover"));
+        movedAt(service, now) !== null && !isInTrouble(service) && (isPressed || service.move?.kind !== "failover"));
     const sentences = [...new Set(moved.map(({ active }) => active))].map((region) => {
         const there = moved.filter(({ active }) => active === region);
         const lastAt = there.map((service) => service.ended_at ?? "").sort().at(-1) ?? "";

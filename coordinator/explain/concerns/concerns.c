@@ -177,13 +177,13 @@ static const struct row rows[] = {
         "A suspicion has scaled up a standby.",
         "{standby}"),
     ROW("apart",               SERVICE,  SOON, NONE,              apart,             "is in another region than its primary",
-        "The service that steers its replica set has [moved without it](../topics/mongodb.md#several-services-one-set).",
+        "The service that steers its replica set has [moved without it](../topics/mongodb-managed.md#several-services-one-set).",
         "{switchover}"),
     ROW("misconfigured",       NODE,     SOON, NONE,              misconfigured,     NULL,
         "A node disagrees with the group.",
         "[Correct it](../operate.md#correct-a-node)."),
     ROW("too few observers",   GROUP,    SOON, NONE,              few_observers,     NULL,
-        "Too few regions vote for an automatic failover.",
+        "Shown as `too few regions vote`. No failover would start by itself.",
         "Start the silent nodes."),
     ROW("not ready",           SERVICE,  SOON, NOT_READY,         not_ready,         "could not be moved if its active region died now",
         "A failover would fail (alarm after `alarm.not_ready_after`, unless vetoed or "
@@ -192,7 +192,7 @@ static const struct row rows[] = {
         "Many probes of a standby fail.",
         "Fix the standby."),
     ROW("not prepared",        SERVICE,  SOON, NONE,              unprepared,        "would need Route 53's control plane for its next move",
-        "The [latch](../topics/dns.md#the-latch) isn't armed.",
+        "The [latch](../topics/latch.md) isn't armed.",
         "{dns_prepare}"),
     ROW("missed run",          SERVICE,  SOON, NONE,              run_missed,        "has missed a run of a runbook",
         "A scheduled run didn't begin.",
@@ -203,10 +203,17 @@ static const struct row rows[] = {
     ROW("configuration file",  NODE,     SOON, NONE,              broken_config,     NULL,
         "A node would not start again.",
         "Run `noctuad --check-config` there."),
+    ROW("restart needed",      NODE,     KNOW, NONE,              restart_needed,    NULL,
+        "A reload has found a changed key that only a restart applies.",
+        "[Restart that node](../operate.md#upgrade)."),
 #undef ROW
 };
 /* clang-format on */
 _Static_assert(ARRAY_LENGTH(rows) <= CONCERN_KIND_MAX, "a number for each kind");
+
+const char *concern_title(const char *word) {
+    return text_equal(word, "too few observers") ? "too few regions vote" : word;
+}
 
 const struct concern_kind *concern_kind_at(uint32_t kind) {
     return kind < ARRAY_LENGTH(rows) ? &rows[kind].kind : NULL;

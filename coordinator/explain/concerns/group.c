@@ -259,6 +259,20 @@ bool concern_broken_config(const struct facts *facts, uint32_t node, struct conc
     return true;
 }
 
+bool concern_restart_needed(const struct facts *facts, uint32_t node, struct concern *concern) {
+    const char *name = facts->state->nodes[node].name;
+    const struct report *report = facts_node_report(facts, node);
+    if (report == NULL || report->key_for_restart[0] == '\0') {
+        return false;
+    }
+    concern_say(concern->text, "on %s, because a reload can't apply `%s`", name,
+                report->key_for_restart);
+    concern_say(concern->sentence, "%s needs a restart to apply the change of `%s`", name,
+                report->key_for_restart);
+    concern_offer(concern, "Before you restart it", ADVICE(nodes_prepare_stop, name));
+    return true;
+}
+
 /* Returns true if the group has a quorum, but too few regions are voting on the health of an active
  * region. If that region died, the votes wouldn't be enough to start an automatic failover. */
 bool concern_few_observers(const struct facts *facts, uint32_t group, struct concern *concern) {
@@ -268,7 +282,7 @@ bool concern_few_observers(const struct facts *facts, uint32_t group, struct con
     }
     char scope[CONCERN_TEXT_SIZE];
     concern->is_expected_after_failover = true;
-    concern_say(concern->text, "to vote an active region down, so no failover%s starts by itself",
+    concern_say(concern->text, "to confirm an outage, so no failover%s starts by itself",
                 outage_scope_of_missing_votes(facts, true, scope));
     say_silent_nodes(facts, ". Silent: ", concern->text);
     concern_advise(concern, ADVICE(nodes));

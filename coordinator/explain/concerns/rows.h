@@ -28,7 +28,7 @@ concern_test concern_standby_errors;
 concern_test concern_no_quorum, concern_halted, concern_recovered, concern_state_damaged,
     concern_clocks, concern_certificate, concern_misconfigured, concern_few_observers,
     concern_pause_forgotten, concern_veto, concern_pause, concern_maintenance,
-    concern_certificate_files, concern_older_crl, concern_broken_config;
+    concern_certificate_files, concern_older_crl, concern_broken_config, concern_restart_needed;
 /* moves.c */
 concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving;
 /* turns.c */

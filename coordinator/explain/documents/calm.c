@@ -13,6 +13,9 @@
 #include "explain/outage.h"
 #include "explain/words.h"
 
+/* Half of the rate at which the alarm `errors` fires by default. A few lost probes are normal. */
+#define REMARKABLE_ERRORS_PERCENT 10
+
 /* The argument of the remark_on_ functions, each of which checks one service for a minor problem
  * that the summary of `status` should mention. It identifies the service, and has the results that
  * `status` has already computed for it. */
@@ -98,6 +101,25 @@ static bool remark_on_unwell_region(const struct subject *subject, struct concer
     return true;
 }
 
+/* The web page shows every error rate, and must not say "All is well" beside a high one. */
+static bool remark_on_errors(const struct subject *subject, struct concern *calm) {
+    const json_t *rates = json_object_get(subject->row, "errors");
+    for (size_t i = 0; i < json_array_size(rates) && service_is_managed(subject->s); i++) {
+        const json_t *rate = json_array_get(rates, i);
+        json_int_t percent = json_integer_value(json_object_get(rate, "percent"));
+        if (percent >= REMARKABLE_ERRORS_PERCENT) {
+            concern_say(calm->sentence,
+                        "%s serves from %s, but %" JSON_INTEGER_FORMAT
+                        "%% of its recent probes in %s have failed",
+                        subject->s->name, subject->active, percent,
+                        json_member_text(rate, "region"));
+            concern_offer(calm, "The checks", ADVICE(status, subject->s->name));
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Writes a remark and returns true if something would keep the service from failing over
  * automatically. The mode `observe` doesn't count, because a person has chosen that mode on
  * purpose. */
@@ -116,8 +138,8 @@ static bool remark_on_obstacle(const struct subject *subject, struct concern *ca
  * operation or a silent node. Returns false if there is no such problem. */
 static bool find_remark(const struct facts *facts, const json_t *rows, struct concern *calm) {
     static remark *const remarks[] = {remark_on_open_operation, remark_on_debt,
-                                      remark_on_silent_nodes, remark_on_unwell_region,
-                                      remark_on_obstacle};
+                                      remark_on_silent_nodes,   remark_on_unwell_region,
+                                      remark_on_obstacle,       remark_on_errors};
     const struct state *state = facts->state;
     for (size_t i = 0; i < ARRAY_LENGTH(remarks); i++) {
         for (uint32_t service = 0; service < state->spec.service_count; service++) {

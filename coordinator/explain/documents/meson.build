@@ -9,6 +9,7 @@ explain_documents_sources = files(
   'loss.c',
   'members.c',
   'nodes.c',
+  'interruption.c',
   'plan.c',
   'refusal.c',
   'report.c',

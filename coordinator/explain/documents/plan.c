@@ -202,6 +202,7 @@ json_t *document_plan(const struct facts *facts, const struct move_preview *prev
     document_set(object, "expected_ms", document_number(expected_ms(facts, preview)));
     document_set(object, "decision_ms", decision_ms(state, preview));
     set_served(object, facts, preview);
+    document_set(object, "interruption", document_interruption(facts, preview));
     document_set(object, "rto_ms", document_nonzero(spec->rto_ms));
     document_set(object, "steps", plan_steps(facts, preview));
     document_set(object, "gates", document_gates(preview->gates));

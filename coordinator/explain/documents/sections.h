@@ -56,6 +56,10 @@ bool document_would_fail_over(const struct facts *facts, uint32_t service, uint3
 
 /* --- calm.c and failed_over.c: the parts of the summary that aren't concerns --- */
 
+/* Returns sentences that say whether, and for how long, a switchover interrupts the service.
+ * Returns NULL for any other operation. */
+json_t *document_interruption(const struct facts *facts, const struct move_preview *preview);
+
 /* Writes calm->sentence, the summary of a group that has no concern. `rows` are the services' rows
  * of `status`. Returns true if the sentence tells of something that isn't well. */
 bool document_say_calm(const struct facts *facts, const json_t *rows, struct concern *calm);

@@ -85,6 +85,7 @@ static void add_concern_row(void *context, const struct concern *concern) {
     bool of_service = concern->service != NONE_INDEX;
     json_t *row = json_object();
     document_set(row, "word", document_text(concern->word));
+    document_set(row, "title", document_text(concern_title(concern->word)));
     document_set(row, "service",
                  of_service ? document_text(state->services[concern->service].name) : NULL);
     document_set(row, "region", document_region(state, concern->region));

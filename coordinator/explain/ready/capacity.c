@@ -132,15 +132,16 @@ static void add_copies(struct ready *ready, uint32_t capacity, const char *what)
     if (!copies.known) {
         value = document_format("not known in %s: %s", name, copies.words);
     } else if (copies.words[0] != '\0') {
-        value = document_format("%s would serve with %s of today's %" PRIu32 "%s: %s", name, count,
-                                wanted, age, copies.words);
+        value = document_format("%s has %s of the %" PRIu32 " copies that it needs%s: %s", name,
+                                count, wanted, age, copies.words);
     } else if (copies.ready >= wanted) {
         value = document_format("%s ready in %s%s", count, name, age);
     } else {
-        value = document_format("%s would serve with %s of today's %" PRIu32
-                                "%s; a move raises them, and waits %s for %" PRIu32,
-                                name, count, wanted, age, DURATION_OF(spec->ready_within_ms),
-                                capacity_enough(spec, wanted));
+        value = document_format(
+            "%s has %s of the %" PRIu32
+            " copies that it needs%s; a failover scales it up, and waits up to %s for %" PRIu32,
+            name, count, wanted, age, DURATION_OF(spec->ready_within_ms),
+            capacity_enough(spec, wanted));
     }
     bool would_be_enough = copies.known && copies.words[0] == '\0';
     ready_add(ready, what, value, DIGITS_OF(wanted),

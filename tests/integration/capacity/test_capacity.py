@@ -63,11 +63,11 @@ def steps(group):
 def test_a_failover_raises_the_standby_first(group):
     ready = {row["what"]: row for row in group.ask("ready", "nocturnal", check=False)["rows"]}
     assert ready["capacity app"]["value"].startswith(
-        "us-west-2 would serve with 2 of today's 6"), ready
+        "us-west-2 has 2 of the 6 copies that it needs"), ready
     plan = group.ctl("plan", "nocturnal").stdout
     assert "scale-app  app" in plan and "2 -> 6" in plan, plan
     assert "us-west-2 serves all users in about" in plan and "plus the time for copies to start" in plan, plan
-    assert re.search(r"users served in ~\d+s \+ copies", group.ctl("status").stdout)
+    assert re.search(r"users served in ~\d+s \+ scale-up", group.ctl("status").stdout)
     group.world.region("us-east-1", "refuse")
     group.wait_for_active("us-west-2")
     assert scales(group) == [(2, 6)]

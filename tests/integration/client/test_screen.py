@@ -56,8 +56,7 @@ TABLES = [["status"], ["status", "nocturnal"], ["explain", "nocturnal"], ["ready
 def test_eighty_columns(group, arguments):
     status, text = on_terminal(group, *arguments)
     assert status in (0, 3), text
-    rows = [line for line in ESCAPE.sub("", text).splitlines() if re.search(r"\S  +\S", line)]
-    assert rows and max(len(line) for line in rows) <= 80, rows
+    assert max(len(line) for line in ESCAPE.sub("", text).splitlines()) <= 80, text
 
 
 def test_colours_only_where_they_are_wanted(group):
@@ -67,10 +66,14 @@ def test_colours_only_where_they_are_wanted(group):
     assert "\033" not in group.ctl("status").stdout
 
 
-def test_a_pipe_gets_whole_cells(group):
+def test_a_narrow_terminal_loses_no_word_and_a_pipe_gets_whole_lines(group):
+    def words(text):
+        return {word for word in text.replace(":", " ").split() if word.isalpha()}
+
     narrow = ESCAPE.sub("", on_terminal(group, "explain", "nocturnal", "--gates", columns=40)[1])
-    assert "…" in narrow
-    assert "…" not in group.ctl("explain", "nocturnal").stdout
+    piped = group.ctl("explain", "nocturnal", "--gates").stdout
+    assert max(map(len, narrow.splitlines())) <= 40 < max(map(len, piped.splitlines())), narrow
+    assert words(narrow) == words(piped)
 
 
 def test_gates_that_pass_are_shown_on_request(group):

@@ -255,6 +255,12 @@ def test_what_needs_a_restart_is_named(bare_group):
     text = node.config.read_text()
     node.config.write_text(text.replace("election: 500ms", "election: 600ms"))
     assert reload(node, "config_reloaded")["needs_a_restart"] == "raft.election"
+    said = f"{node.name} needs a restart to apply the change of `raft.election`"
+    noctua.wait_until(lambda: said in bare_group.ctl("status", "--check").stdout, 20, "status says so")
+    node.terminate()
+    node.start()
+    noctua.wait_until(lambda: node.is_ready() and "restart" not in bare_group.ctl("status").stdout, 20,
+                      "status has forgotten it")
 
 
 def test_check_config(bare_group):

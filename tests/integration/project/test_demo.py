@@ -74,13 +74,14 @@ def enter(screen, command):
 def test_a_user_is_served_again_and_a_person_moves_the_service_home(tmp_path):
     with running_demo(tmp_path, KEEP="1") as demo:
         screen = demo.screen_with("Press Enter")
-        rows = {words: int(re.search(rf"^ *(\d+)  {words}", screen, re.M)[1])
+        rows = {words: float(re.search(rf"^ *([\d.]+)  {words}", screen, re.M)[1])
                 for words in ("user +FAILS", "decided", "user +SERVED AGAIN at 127.0.2.1")}
         failed, decided, served = rows.values()
         assert failed < decided < served, screen
         seconds = re.search(r"The user: \d+ requests failed.* Served again after ([\d.]+) s, by us-west-2", screen)[1]
-        assert abs(float(seconds) - served / 1000) < 0.1
-        assert "Knot's journal: 2 effects, each once" in screen and "may wait up to 5 s longer" in screen
+        assert abs(float(seconds) - served) < 0.1
+        assert "changed the zone exactly once" in screen and "may wait up to 5 s longer" in screen
+        assert "timers are shortened" in screen
 
         running = demo.processes()
         assert (running.count("knotd"), running.count("unbound"), running.count("nginx")) == (2, 1, 1), running
@@ -106,7 +107,7 @@ def test_a_user_is_served_again_and_a_person_moves_the_service_home(tmp_path):
 def test_mode_observe_moves_nothing_and_no_process_outlives_a_killed_demo(tmp_path):
     with running_demo(tmp_path, MODE="observe", KEEP="1") as demo:
         screen = demo.screen_with("Press Enter")
-        assert "the adoption's fence and nothing else" in screen and re.search(r"requests failed.* until now", screen)
+        assert "the record never changed" in screen and re.search(r"requests failed.* until now", screen)
         assert {"knotd", "unbound", "nginx", "noctuad"} <= set(demo.processes())
         demo.process.kill()
         noctua.wait_until(lambda: not demo.processes(), 20, "all processes have ended")

@@ -138,7 +138,7 @@ def test_a_worker_waits_while_the_spec_has_no_lease(node):
     with holding([*words(node.address), "--", "sleep", "60"], stderr=subprocess.PIPE, text=True) as process:
         assert "starting" in process.stderr.readline()
         node.length_s = 0
-        assert any("waits" in line and "shop has 0ms" in line for line in process.stderr)
+        assert any("waits" in line and "shop has no lease" in line for line in process.stderr)
         node.length_s = LENGTH_S
         assert any("starting" in line for line in process.stderr)
 
@@ -211,7 +211,7 @@ def test_workers_follow_a_switchover_without_overlap(bare_group, tmp_path):
     addresses = [f"127.0.0.1:{node.http_port}" for node in group.nodes.values()]
     serve(group)
     done = run(*words(*addresses, service="nocturnal", region=WEST), "--", "true")
-    assert done.returncode == 2 and "nocturnal has 0ms" in done.stderr
+    assert done.returncode == 2 and "nocturnal has no lease: add `policy" in done.stderr
     group.apply_spec(extra="      lease: 8s\n")
     with contextlib.ExitStack() as stack:
         for region, file in files.items():

@@ -1,4 +1,4 @@
-foreach name : ['post_mortem', 'render', 'views', 'yaml']
+foreach name : ['post_mortem', 'prose', 'render', 'views', 'yaml']
   test(
     'client_' + name,
     executable(

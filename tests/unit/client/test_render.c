@@ -51,39 +51,27 @@ static char *table_on(const struct screen *screen) {
     return text;
 }
 
-TEST(test_a_narrow_screen) {
+TEST(test_a_narrow_screen_breaks_cells_between_words) {
     char *text = table_on(&(struct screen){.width = 40});
-    assert_string_equal(text,
-                        "SERVICE         STATE    WHY\n"
-                        "z\xc3\xbcrich-and-mo\xe2\x80\xa6  blocked  a sentence tha\xe2\x80\xa6\n"
-                        "x               ok       short\n");
-    free(text);
-    text = table_on(&(struct screen){.width = 1}); /* as narrow as it gets */
-    assert_non_null(
-        strstr(text, "z\xc3\xbcric\xe2\x80\xa6  block\xe2\x80\xa6  a sen\xe2\x80\xa6\n"));
+    assert_string_equal(text, "SERVICE          STATE    WHY\n"
+                              "z\xc3\xbcrich-and-more  blocked  a sentence\n"
+                              "                          that is too\n"
+                              "                          long for it\n"
+                              "x                ok       short\n");
     free(text);
 }
 
-TEST(test_a_warning_is_wrapped_and_a_passing_row_is_cut) {
-    char *text = NULL;
-    size_t size = 0;
-    FILE *out = open_memstream(&text, &size);
-    struct table table;
-    table_init(&table, 3);
-    table.wraps_trouble = true;
-    table_add(&table, (const char *const[]){"WHAT", "VALUE", "RESULT"});
-    table_add(&table, (const char *const[]){"zone", "is as the spec says", "pass"});
-    table_add(&table,
-              (const char *const[]){"ttl", "z\xc3\xbcrich.example.com: write 60s now", "warning"});
-    table_print_on(&table, &(struct screen){.width = 27}, out);
-    table_finish(&table);
-    assert_int_equal(fclose(out), 0);
-    assert_string_equal(text, "WHAT  VALUE         RESULT\n"
-                              "zone  is as the s\xe2\x80\xa6  pass\n"
-                              "ttl   z\xc3\xbcrich.examp  warning\n"
-                              "      le.com:\n"
-                              "      write 60s\n"
-                              "      now\n");
+TEST(test_the_last_column_moves_below_before_a_word_is_broken) {
+    char *text = table_on(&(struct screen){.width = 27});
+    assert_string_equal(text, "SERVICE          STATE\n"
+                              "z\xc3\xbcrich-and-more  blocked\n"
+                              "  WHY: a sentence that is\n"
+                              "    too long for it\n"
+                              "x                ok\n"
+                              "  WHY: short\n");
+    free(text);
+    text = table_on(&(struct screen){.width = 17});
+    assert_non_null(strstr(text, "\nz\xc3\xbcrich-a  blocked\nnd-more\n"));
     free(text);
 }
 

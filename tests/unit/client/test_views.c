@@ -300,8 +300,13 @@ TEST(test_explain) {
           "GATE      VALUE  LIMIT  RESULT\n"
           "cooldown  2m     30m    FAIL\n"
           "Loss: none acked w:majority; w:1 ~94s.\n"
-          "Nothing was sent to any target. Evidence: log entries 18211 18213.\n"
+          "Nothing was sent to any target.\n"
           "Choices:\n  wait\n  veto\n");
+}
+
+TEST(test_the_log_entries_of_a_decision_are_a_detail) {
+    shows(view_explain_with_gates, "{\"headline\": \"MOVED\", \"evidence\": [55, 56]}",
+          "MOVED\nGATE  VALUE  LIMIT  RESULT\nEvidence: log entries 55 56.\n");
 }
 
 TEST(test_plan) {
@@ -365,7 +370,7 @@ TEST(test_status_shows_the_time_until_users_are_served) {
         "SERVICE  ACTIVE  EPOCH  MODE  STATE  TARGET  LAG  IF ACTIVE DIED NOW\n"
         "a        -       0      -     -      -       -    users served in ~53s\n"
         "b        -       0      -     -      -       -    users served in ~162s + approval + "
-        "copies\n"
+        "scale-up\n"
         "moves    -       0      -     -      -       -    -\n"
         "d        -       0      -     -      -       -    nothing: observe\n");
 }

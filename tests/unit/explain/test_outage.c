@@ -418,6 +418,18 @@ TEST(test_errors_without_the_key, SHOWN) {
     expect_alarms(EU, ALARM_BIT(ALARM_ERRORS) | ALARM_BIT(ALARM_SUSPECT));
 }
 
+TEST(test_all_is_not_well_beside_a_high_error_rate_without_an_alarm, SHOWN) {
+    let_fail(EAST, ERRORS_FEW, 3);
+    pass_seconds(EVERYBODY, all_up, 2);
+    show(document_status, LEADER_PLACE);
+    expect_within("summary", "All is well");
+    let_fail(EAST, ERRORS_FEW, 32);
+    pass_seconds(EVERYBODY, all_up, 2);
+    expect_alarms(EU, 0);
+    show(document_status, LEADER_PLACE);
+    expect_within("summary", "but 33% of its recent probes in us-east-1 have failed");
+}
+
 TEST(test_errors_everywhere, SHOWN) {
     let_fail(EAST, ERRORS_TOO_MANY, 40);
     let_fail(WEST, ERRORS_TOO_MANY, 38);

@@ -383,3 +383,18 @@ TEST(test_ready_compares_the_time_with_the_objective, PROMISED) {
     expect_rto_row(137000, "pass");
     expect_rto_row(136000, "warning");
 }
+
+TEST(test_a_switchover_says_what_users_will_notice, PROMISED) {
+    show_plan(EXECUTION_FAILOVER);
+    expect_null("interruption");
+    show_plan(EXECUTION_SWITCHOVER);
+    expect_text("interruption",
+                "None: us-east-1 keeps serving each user until that user has moved.");
+    spec()->policy.lease_ms = group_service(&group)->longest_lease_ms = 20000;
+    show_plan(EXECUTION_SWITCHOVER);
+    expect_text("interruption", "Workers and writers that obey the lease stop for about 23s.");
+    let_east_die(0);
+    show_plan(EXECUTION_SWITCHOVER);
+    expect_text("interruption",
+                "us-east-1 looks down, so users have no service until they reach us-west-2.");
+}

@@ -429,7 +429,8 @@ TEST(test_a_peak_that_was_never_read, WELL) {
     copies[WEST].words = "no answer";
     assert_true(is_ready());
     expect_row("raise app", "warning", "in us-west-2, the quota is small");
-    expect_row("capacity app", "warning", "us-west-2 would serve with ? of today's 13: no answer");
+    expect_row("capacity app", "warning",
+               "us-west-2 has ? of the 13 copies that it needs: no answer");
 }
 
 static void run_copies(uint32_t region, uint32_t asked, uint32_t ready) {

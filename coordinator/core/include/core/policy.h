@@ -152,6 +152,9 @@ struct report {
     bool has_refused_files; /* `certificate_trouble` is about files that a restart would load */
     bool has_broken_config; /* the configuration file is missing, or has an error */
     bool has_older_crl;     /* the node has used a newer revocation list than its present list */
+    /* A changed configuration key that the last reload couldn't apply, or "". From feature level 6
+     * on. */
+    char key_for_restart[32];
     char unread_secret[32]; /* the configuration key whose secret the node can't read, or "" */
     /* A node asks the leader for leases through its reports. This number identifies the request,
      * and is 0 if the report contains none. Each new request has a higher number, until the daemon

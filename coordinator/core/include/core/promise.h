@@ -11,7 +11,7 @@
 #include "core/state.h"
 
 /* The time that Route 53's health checkers need to notice a change of the latch's object
- * (docs/topics/dns.md#the-latch), with the default failure threshold. */
+ * (docs/topics/latch.md), with the default failure threshold. */
 #define LATCH_FOLLOWS_MS 40000
 
 /* The value for a part of a move (enum promise_part) whose duration Noctua can't predict. Such a

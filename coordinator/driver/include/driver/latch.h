@@ -1,5 +1,5 @@
 /* The driver of a latch: an S3 object in the standby region that moves traffic while Route 53's
- * control plane is down (docs/topics/dns.md#the-latch). Route 53's health checkers read the object,
+ * control plane is down (docs/topics/latch.md). Route 53's health checkers read the object,
  * and its keyword (EVICT or KEEP) decides which record of a failover pair is served.
  *
  * A change is one conditional PUT. It names the ETag (S3's hash of the content) that the object had

@@ -151,6 +151,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     /* Why the node doesn't use the certificate files on its disk, or "". */
     char certificate_trouble[REASON_SIZE];
     bool has_refused_files, has_broken_config, has_older_crl; /* as in struct report */
+    char key_for_restart[32];                                 /* likewise */
 
     /* supervisor.c */
     uv_timer_t watchdog_timer;

@@ -72,6 +72,10 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
 /* The row ERRORS of the table. `noctuactl explain` calls it too. */
 bool concern_errors(const struct facts *facts, uint32_t service, struct concern *concern);
 
+/* Returns what people see in place of a concern's word. Scripts read the word, so it can't change
+ * even where it is hard to understand. */
+const char *concern_title(const char *word);
+
 const char *concern_level_text(enum concern_level level);
 
 #endif
