@@ -81,9 +81,9 @@ model: ## every reachable state of the protocol's models; NAME=move-no-burn TRAC
 test: ## every part of the product, in some minutes: format, unit, simulator, integration
 	@tests/run
 
-test-all: ## about 20 minutes: slow tests, linters, coverage, sanitizers and the package
+test-all: ## about 20 minutes: slow tests, linters, coverage and sanitizers
 	@tests/run --rest
-test-long: ## what doesn't fit into CI, one to two hours: real servers, older releases, the image, long simulations, the models, a fresh Debian 13
+test-long: ## what doesn't fit into CI, one to two hours: rare faults, the package, real servers, older releases, the image, long simulations, the models, a fresh Debian 13
 	@tests/run --long
 
 test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, about 15 minutes; installs them from conda-forge, and mongosh from npm; LONG=1 adds the Terraform module, with the AWS provider (1.3 GB)
@@ -161,9 +161,11 @@ fmt-check: ## fail if a C file isn't formatted
 tidy: ## clang-tidy over all C files (cached by content)
 	@tests/run tidy
 
-reference: ## write the commands, keys and alarms of docs/reference from the tables in the code
+reference: ## write the commands, keys and alarms of docs/reference, and the manual's screens, in some minutes
+	@deploy/bootstrap/install test
 	@deploy/bootstrap/configure release
-	@$(NINJA) -C build/release reference
+	@$(NINJA) -C build/release reference demo
+	@NOCTUA_BUILD="$$PWD/build/release" PYTHONDONTWRITEBYTECODE=1 tests/manual/screens
 
 diagrams: ## write state-machines.md and rule.md of docs/internals from the tables in the code
 	@deploy/bootstrap/configure release

@@ -1,6 +1,6 @@
 """The images `noctua` and `noctua-knot`, in podman: tests/image/run builds them.
 
-The commands are those of docs/start.md#try-it-on-one-machine."""
+The commands are those of docs/topics/containers.md#try-it-on-one-machine."""
 
 import json
 import os
@@ -17,7 +17,8 @@ import manual  # noqa: E402
 import noctua  # noqa: E402
 from receiver import Receiver  # noqa: E402
 
-START, DESCRIBE, KILL, REMOVE = manual.examples(manual.section(manual.read("start.md"), "Try it on one machine"), "sh")
+START, DESCRIBE, KILL, REMOVE = manual.examples(
+    manual.section(manual.read("topics/containers.md"), "Try it on one machine"), "sh")
 START = re.sub(r"\Apodman build .*\n", "", START)  # needs a network, so tests/image/run has typed it
 FUNCTIONS = START.partition("\n\n")[0]
 

@@ -156,7 +156,7 @@ def fail_over(group):
 
 
 def lose_volume(group):
-    """n1 returns without its volume, and is replaced as docs/operate.md#containers says."""
+    """n1 returns without its volume, and is replaced as docs/topics/kubernetes.md#operate says."""
     group.cluster.add_volume()
     group.shell("kubectl -n noctua delete pvc data-noctua-0; kubectl -n noctua scale statefulset noctua --replicas=1",
                 "n1")

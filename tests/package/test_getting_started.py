@@ -27,7 +27,7 @@ COMMANDS = [line for heading in re.findall(r"^## (\d\. .*)", PAGE, re.M)
             for line in block.replace("\\\n", "").splitlines()]
 NODES = {"n1": "10.77.0.11", "n2": "10.77.0.12", "n3": "10.77.0.13"}
 NAME_SERVER, EAST, WEST, CONTROL = "10.77.0.1", "10.77.0.21", "10.77.0.22", ["10.77.0.31", "10.77.0.32"]
-ZONE = "nocturnal.example"
+ZONE = "example.com"
 # What the page tells a reader to add who has an own name server, and no Internet.
 OWN_OPTIONS = " --secret noctua.key" + "".join(f" --control {host}:80" for host in CONTROL)
 # The reader's editor does what the comments in the spec say.
@@ -144,7 +144,7 @@ def on(node, command, status=0):
 
 
 def install(node, bundle, status=0):
-    return type_in(f"ssh root@{node}.{ZONE} noctuad install < nocturnal/{bundle}.bundle", status)
+    return type_in(f"ssh root@{node}.{ZONE} noctuad install < prod/{bundle}.bundle", status)
 
 
 def wait_for_output(command, words):
@@ -205,7 +205,7 @@ def test_another_install_disturbs_no_running_node(screens):
     state = "systemctl show --property=MainPID noctuad; cat /etc/noctua/noctuad.yaml /etc/noctua/tls/* | cksum"
     before = on("n1", state)
     assert "n1 runs." in install("n1", "n1")
-    assert "set up as node n1 of nocturnal, but the bundle is for node n2" in install("n1", "n2", status=2)
+    assert "set up as node n1 of prod, but the bundle is for node n2" in install("n1", "n2", status=2)
     assert on("n1", state) == before
 
 

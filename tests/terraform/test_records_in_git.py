@@ -1,4 +1,4 @@
-"""The lines of docs/topics/dns.md, with OpenTofu and the AWS provider against the test world's Route 53."""
+"""The lines of docs/topics/drift.md, with OpenTofu and the AWS provider against the test world's Route 53."""
 
 import contextlib
 import os
@@ -93,7 +93,7 @@ provider "aws" {{
 
 
 def documented_lifecycle():
-    block, = re.findall(r"```hcl\n(.*?)```", (noctua.ROOT / "docs/topics/dns.md").read_text(), re.S)
+    block, = re.findall(r"```hcl\n(.*?)```", (noctua.ROOT / "docs/topics/drift.md").read_text(), re.S)
     return block
 
 

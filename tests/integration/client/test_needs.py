@@ -103,19 +103,17 @@ def test_the_example_role_is_what_the_driver_needs():
     assert roles["file:kube-us-west-2"]["rules"][0]["resources"] == ["statefulsets"]
 
 
-def test_the_firewall_table_has_every_host():
-    page = manual.read("plan.md")
-    table = re.search(r"^Out of a node.*?\n\n(.*?)\n\n", page, re.M | re.S).group(1)
-    named = set(re.findall(r"`([^`]+)`", table))
+def test_every_host_of_aws_is_listed_for_the_firewall():
     hosts = needs(WITH_ROLE)["hosts"]
-    of_aws = {re.sub(r"\w\w-\w+-\d", "REGION", host["host"]).replace("nocturnal-latch-usw2", "BUCKET")
+    of_aws = {re.sub(r"\w\w-\w+-\d", "REGION", host["host"]).removesuffix(".amazonaws.com")
               for host in hosts if (host["host"] or "").endswith(".amazonaws.com") and host["key"] != "public_url"}
-    assert of_aws == {name for name in named if name.endswith(".amazonaws.com")}
-    assert {host["key"] for host in hosts} <= named
+    regional = ("nocturnal-latch-usw2.s3", "monitoring", "sts", "ecs", "application-autoscaling", "autoscaling",
+                "servicequotas", "elasticloadbalancing", "eks")
+    assert of_aws == {"route53", *(f"{name}.REGION" for name in regional)}
 
 
 def test_the_test_spec_has_every_kind_of_target():
-    """A new driver gets its example policy and its row of the firewall table."""
+    """A new driver gets its example policy, and its hosts in the test above."""
     table = (noctua.ROOT / "coordinator/core/include/core/target_kinds.def").read_text()
     kinds = re.findall(r"^X\(\d+, \w+, (\w+),", table, re.M)
     assert [kind for kind in kinds if f"{kind}:" not in EVERYTHING] == ["route53"]

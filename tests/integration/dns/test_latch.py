@@ -1,4 +1,4 @@
-"""The DNS latch, row by row of docs/topics/dns.md, "During a failover". The judge is what DNS answers over time."""
+"""The DNS latch, row by row of docs/topics/latch.md, "During a failover". The judge is what DNS answers over time."""
 
 import time
 

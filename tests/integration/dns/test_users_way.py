@@ -201,7 +201,7 @@ def test_the_manuals_filters_cover_every_record_that_noctua_adds(scene):
     wait_for_row(scene.group(), "dns rehearsal", "pass", "reached every name server within")
     added = {name.removesuffix(f".{ZONE}.") for name in {line.split()[0] for line in transfer(primary)} - before}
 
-    section = manual.section(manual.read("topics/dns.md"), "Tools that own a whole zone")
+    section = manual.section(manual.read("topics/drift.md"), "Tools that own a whole zone")
     octodns, = yaml.safe_load(manual.examples(section, "yaml")[0])["processors"].values()
     expressions = [pattern[1:-1] for pattern in octodns["rejectlist"] if pattern.startswith("/")]
     globs = re.findall(r'IGNORE\("(.*)", "TXT"\)', section)

@@ -128,7 +128,7 @@ regions: {us-east-1: {}, us-west-2: {}, eu-west-1: {role: witness}}
 notify:
   team: {slack: file:slack}
 services:
-  nocturnal:
+  shop:
     home: us-east-1
     checks:
       base: {url: "https://$region.example.com/health"}
@@ -140,7 +140,9 @@ services:
     capacity:
       app: {kubernetes: {cluster: eks/nocturnal, deployment: app}, standby: 1}
       workers: {kubernetes: {kubeconfig: file:kube, deployment: workers}, standby: 1}
-      web: {autoscaling: {group: web}, standby: 1}
+      api: {ecs: {cluster: prod, service: api}, standby: 1}
+      images: {autoscaling: {group: images}, standby: 1}
+      web: {kubernetes: {cluster: eks/prod, deployment: web}, standby: 1}
     runbooks:
       base:
         every: 1h
@@ -149,7 +151,7 @@ services:
     policy: {}
     notify: {}
 """
-SERVICE = "services nocturnal"
+SERVICE = "services shop"
 # Where a fragment may belong, by the section of the reference that lists its keys.
 PLACES = {
     "The spec": [""],
@@ -159,7 +161,7 @@ PLACES = {
     "`mongo:`": [f"{SERVICE} mongo"],
     "`dns:`": [f"{SERVICE} dns"],
     "`dns: records: NAME:`": [f"{SERVICE} dns records base.example.com"],
-    "`capacity: NAME:`": [f"{SERVICE} capacity {name}" for name in ("app", "web")],
+    "`capacity: NAME:`": [f"{SERVICE} capacity {name}" for name in ("app", "api", "images")],
     "`capacity: NAME: kubernetes:`": [f"{SERVICE} capacity {name} kubernetes" for name in ("app", "workers")],
     "`runbooks: NAME:`": [f"{SERVICE} runbooks base"],
     "`steps:` of a runbook": [f"{SERVICE} runbooks base steps {step}" for step in range(5)],
@@ -308,6 +310,14 @@ def test_every_example_is_right():
         assert text.count("```") == 2 * len(manual.blocks(text)), f"{name} has a block that wasn't read"
     assert sum(len(manual.blocks(text)) for text in texts.values()) > 50
     assert sum(len(list(inline_examples(text))) for text in texts.values()) > 150
+
+
+def test_the_help_of_every_command_has_a_valid_example():
+    for command in commands_and_options():
+        said = subprocess.run([noctua.NOCTUACTL, "help", *command.split()], capture_output=True, text=True, check=True)
+        examples = re.findall(rf"^  (noctuactl {command}\b.*)", said.stdout, re.M)
+        assert examples and not [fault for example in examples for fault in check_shell(example)], command
+        assert max(map(len, said.stdout.splitlines())) <= 80, command
 
 
 def block(kind, code):

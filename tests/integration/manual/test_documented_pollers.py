@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 HOME, OTHER = "us-east-1", "us-west-2"
-PAGE = manual.read("topics/http.md")
+PAGE = manual.read("topics/http.md").replace("/shop/", "/nocturnal/")
 POD = "127.0.0.2"  # an address of the machine that isn't its own localhost
 NODE = "10.0.1.20"  # a noctuad's, on the page
 SERVICE = "noctua.noctua"  # likewise

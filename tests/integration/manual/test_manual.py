@@ -11,6 +11,13 @@ SOURCE_FOLDERS = [".ci", "client", "coordinator", "deploy", "docs", "jepsen", "p
 NOT_SOURCE = {"node_modules", "corpus", "__pycache__"}
 # A page of the manual, as messages and comments name it, perhaps with an anchor or a heading in quotes.
 NAMED_PAGE = re.compile(r'\bdocs/([\w/-]+\.md)(#[\w-]+)?(?:, \\?"([^"\\]+))?')
+# What messages, generated files and scripts of the releases name.
+RELEASED_LINKS = [
+    "operate.md#damaged-data", "operate.md#the-quorum-is-lost-for-good", "reference/configuration.md",
+    "reference/limits.md", "security.md", "start.md#if-something-fails", "topics/aws.md#discard-the-group",
+    "topics/databases.md", "topics/dns.md#an-own-zone", "topics/dns.md#the-latch", "topics/messages.md",
+    "topics/mongodb.md", "topics/mongodb-recovery.md#by-hand", "topics/old-groups.md#undo-a-mistaken-recovery",
+]
 
 
 def test_links_between_pages_lead_somewhere():
@@ -71,9 +78,13 @@ def test_every_page_that_a_file_names_exists():
     assert len(texts) > 50 and not missing
 
 
+def test_the_links_that_released_programs_print_still_work():
+    assert not missing_pages(" ".join(f"docs/{link}" for link in RELEASED_LINKS))
+
+
 def test_a_missing_page_or_heading_is_found():
-    text = '(F/gone.md) F/plan.md#gone F/plan.md#firewall F/plan.md, "Firewall" F/plan.md,\n * "Gone too"'
-    assert missing_pages(text.replace("F/", "docs/")) == ["gone.md", "plan.md#gone", "plan.md#gone-too"]
+    text = '(F/gone.md) F/spec.md#gone F/spec.md#2-dns F/spec.md, "Check and apply" F/spec.md,\n * "Gone too"'
+    assert missing_pages(text.replace("F/", "docs/")) == ["gone.md", "spec.md#gone", "spec.md#gone-too"]
 
 
 def test_the_table_of_alarms_is_current():

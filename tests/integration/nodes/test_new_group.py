@@ -98,6 +98,20 @@ def test_init_writes_everything_and_overwrites_nothing(desk):
     assert desk.files() == files
 
 
+def test_init_names_the_service_and_opens_the_http_port(desk):
+    nodes = ["n1,us-east-1,n1.example", "n2,us-west-2,n2.example:7700", "n3,eu-west-1,n3.example"]
+    assert "noctuactl adopt shop" in desk.init("--service=shop", "--http=0.0.0.0", nodes=nodes)
+    assert list(yaml.safe_load((desk.home / "prod/spec.yaml").read_text())["services"]) == ["shop"]
+    assert desk.config()["listen"] == {"peer": "0.0.0.0:7600", "api": "0.0.0.0:7601", "http": "0.0.0.0:7602"}
+    assert desk.config("n2")["listen"]["http"] == "0.0.0.0:7702"
+    desk.init("--http=[::]:8080", name="other", nodes=nodes)
+    assert desk.config(group="other")["listen"]["http"] == "[::]:8080"
+    for options, words in [(["--http=10.0.0.1"], "write 0.0.0.0"), (["--http=http://x/"], "is no address"),
+                           (["--http=0.0.0.0", "--image=noctua"], "the chart opens"),
+                           (["--service=My Shop"], "a service's name")]:
+        assert words in desk.init(*options, name="third", status=USAGE)
+
+
 def test_the_spec_is_valid_but_cannot_be_applied(desk):
     desk.init()
     said = desk.ctl("spec", "validate", "prod/spec.yaml")
@@ -308,12 +322,12 @@ def test_the_page_leads_to_a_drill_with_route_53(own_network, desk):
         for host, kind, value in records]}))
     receiver = Receiver()
     (desk.home / "url").write_text(f"{receiver.url}/hook\r\n")
-    desk.init("--control=none", "--webhook=url", name="nocturnal")
+    desk.init("--control=none", "--webhook=url", "--service=shop", name="prod")
     with contextlib.ExitStack() as stack:
         stack.callback(receiver.server.shutdown)
         stack.callback(world.start().process.terminate)
-        stack.enter_context(running_nodes(desk, "nocturnal", world.aws_environment()))
-        spec = desk.home / "nocturnal/spec.yaml"
+        stack.enter_context(running_nodes(desk, "prod", world.aws_environment()))
+        spec = desk.home / "prod/spec.yaml"
         text = spec.read_text().replace("ZFILLIN", noctua.ZONE).replace("fill-in.invalid", noctua.DOMAIN)
         for host, region in zip(("home", "standby"), noctua.REGIONS):
             text = text.replace(f"https://{host}.{noctua.DOMAIN}/health", world.service_url(region))
