@@ -152,7 +152,7 @@ static void narrow(struct layout *layout, unsigned screen_width, const size_t *l
 /* Cells are broken between words. If that isn't enough, the last column moves below its row, unless
  * it is the row's result. Words are broken only as the last resort. */
 static void fit(const struct table *table, unsigned screen_width, struct layout *layout) {
-    size_t least[TABLE_COLUMN_MAX];
+    size_t least[TABLE_COLUMN_MAX] = {0};
     uint32_t last = table->columns - 1;
     for (uint32_t i = 0; i < table->columns; i++) {
         least[i] = longest_word(table, i);

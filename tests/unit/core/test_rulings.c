@@ -624,21 +624,20 @@ TEST(test_the_notes_follow_their_regions_into_a_new_spec, PLAY) {
 
 TEST(test_each_row_that_blocks_a_failover_is_recorded_once_in_a_window, PLAY) {
     struct group *group = play_open(0);
-    const struct state *state = group->state;
     group->input.readings[0].zones_fail = true;
     play_errors(group, EAST, ERRORS_TOO_MANY, false);
     play_errors(group, WEST, ERRORS_FEW, true);
     assert_false(play_lead(group, 2 * CONFIRM_S));
     assert_int_not_equal(rule_rows_against(group_service(group), WEST), 0);
     assert_int_equal(rule_rows_against(group_service(group), EAST), 0);
-    assert_true(rule_rows_are_recorded(state, 0, NONE_INDEX));
+    assert_true(rule_rows_are_recorded(group->state, 0, NONE_INDEX));
 
     group_service(group)->ruling.regions[WEST].lack_row++;
-    assert_false(rule_rows_are_recorded(state, 0, WEST));
+    assert_false(rule_rows_are_recorded(group->state, 0, WEST));
 
-    uint64_t events_before = state->event_count;
+    uint64_t events_before = group->state->event_count;
     group->input.readings[0].zones_fail = false;
     group->input.readings[0].cannot_sign = true;
     assert_false(play_lead(group, 2 * CONFIRM_S));
-    assert_int_equal(state->event_count, events_before + 1);
+    assert_int_equal(group->state->event_count, events_before + 1);
 }
