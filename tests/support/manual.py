@@ -8,7 +8,7 @@ import noctua
 DOCS = noctua.ROOT / "docs"
 MANUAL = sorted(DOCS.rglob("*.md"))
 # The pages that users read, and whose commands and examples must be right.
-PAGES = [*MANUAL, noctua.ROOT / "README.md", noctua.ROOT / "deploy/nocturnal/README.md"]
+PAGES = [*MANUAL, *(noctua.ROOT / folder / "README.md" for folder in (".", "deploy/nocturnal", "tests"))]
 BLOCK = re.compile(r"^ *```(\S*)\n(.*?)^ *```", re.M | re.S)
 
 

@@ -9,7 +9,9 @@
  *   3. Step the candidate up, as soon as the voters would elect it.
  *   4. End the new primary's catch-up, if it only waits for dead members.
  *
- * A set without a primary needs only 3 and 4. Between these requests the members are read again. */
+ * Between a switchover's attempts, members with higher priorities stay frozen, for 100 s per
+ * leader. A set without a primary needs only 3 and 4. Between these requests the members are read
+ * again. */
 #include <stdarg.h>
 #include <stdio.h>
 

@@ -21,7 +21,8 @@ RELEASED_LINKS = [
 
 
 def test_links_between_pages_lead_somewhere():
-    pages = {*manual.PAGES, *(p for where in ("*.md", "tests/*/*.md", "jepsen/*.md") for p in noctua.ROOT.glob(where))}
+    others = ("*.md", "tests/*.md", "tests/*/*.md", "jepsen/*.md")
+    pages = {*manual.PAGES, *(page for where in others for page in noctua.ROOT.glob(where))}
     broken = [f"{page.relative_to(noctua.ROOT)}: {link}" for page in pages for link in manual.broken_links(page)]
     assert len(pages) > 30 and not broken
 

@@ -1,5 +1,5 @@
 /* A lease is a region's time-limited right to write. It is for applications that must stop writing
- * by themselves when their region is no longer active. See "Lease" in docs/internals/protocol.md,
+ * by themselves when their region is no longer active. See "What apply checks" in docs/internals/protocol.md,
  * and tests/model/lease.pml.
  *
  * The committed state says which region may be granted the lease now. It doesn't say when earlier
