@@ -1,5 +1,5 @@
 /* Implements `first_start: bootstrap`. A lost volume looks like a first start, so the node asks
- * every peer, in two rounds (docs/internals/protocol.md):
+ * every peer, in two rounds. A silent peer may have the group's last copy.
  *
  *   1. An empty node makes its directory while it is linked to every peer, and no peer has run.
  *   2. The node runs once every peer has made its directory, or one peer has run.
