@@ -43,9 +43,11 @@ static void take_concern(json_t *merged, const json_t *row) {
         (void)json_object_set(merged, "command", json_object_get(row, "command_for_all"));
         if (field_is(row, "alarm", alarm_word(ALARM_SUSPECT))) {
             (void)json_object_set_new(merged, "text", json_sprintf("%s. To stop every move", text));
+            (void)json_object_set_new(merged, "leads_to_command", json_true());
         }
     } else if (strstr(field_text(row, "command"), service) != NULL) {
         (void)json_object_set_new(merged, "text", json_sprintf("%s. For %s", text, service));
+        (void)json_object_set_new(merged, "leads_to_command", json_true());
     }
 }
 

@@ -102,6 +102,7 @@ void view_evacuation_rows(const json_t *document, size_t room, FILE *out) {
     choose_rows(services, room, states, ARRAY_LENGTH(states));
     print_counts(document, out);
     struct table table = table_with_columns(progress_columns);
+    table.cuts = room != SIZE_MAX; /* the room is counted in lines */
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *service = json_array_get(services, i);
         if (is_shown(field_text(service, "state"), states, ARRAY_LENGTH(states))) {

@@ -38,26 +38,27 @@ struct line_end {
     bool is_in_command;
 };
 
-/* A command is broken only before an option, because that proves that the command goes on. */
+/* A command is broken only beside an option, because that proves that the command goes on. An
+ * option stays with its value, unless the two don't fit into one line. */
 static struct line_end end_command_line(const char *text, size_t room) {
     const char *blank = find_blank(text, find_edge(text, room - strlen(CONTINUED)));
     if (text_starts_with(blank, " --")) {
         return (struct line_end){blank, true};
     }
     const char *before = memrchr(text, ' ', (size_t)(blank - text));
-    bool parts_option_from_value =
-        before != NULL && text_starts_with(before, " --") && blank[0] == ' ' && blank[1] != ' ';
-    if (parts_option_from_value) {
-        return (struct line_end){before, true};
+    const char *last_word = before != NULL ? before + 1 : text;
+    bool has_value = text_starts_with(last_word, "--") && blank[0] == ' ' && blank[1] != ' ';
+    if (has_value) {
+        return (struct line_end){before != NULL ? before : blank, true};
     }
     return (struct line_end){blank, false};
 }
 
-/* A sentence ends its line before a command, so that the command has a line of its own. */
+/* A sentence ends its line before a command, so that the command begins a line of its own. */
 static struct line_end end_sentence_line(const char *text, size_t room) {
     const char *blank = find_blank(text, find_edge(text, room));
-    const char *colon = strstr(text, ": " COMMAND);
-    return (struct line_end){colon != NULL && colon < blank ? colon + 1 : blank, false};
+    const char *command = strstr(text, " " COMMAND);
+    return (struct line_end){command != NULL && command < blank ? command : blank, false};
 }
 
 static void print_line(const char *text, unsigned width, FILE *out) {

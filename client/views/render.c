@@ -158,7 +158,7 @@ static void fit(const struct table *table, unsigned screen_width, struct layout 
         least[i] = longest_word(table, i);
     }
     bool may_move_last = last > 0 && !text_equal(cell_at(table, 0, last), "RESULT");
-    if (may_move_last && total_width(least, table->columns) > screen_width) {
+    if (!table->cuts && may_move_last && total_width(least, table->columns) > screen_width) {
         layout->columns = last;
     }
     narrow(layout, screen_width, least);
@@ -177,13 +177,18 @@ static const char *skip_characters(const char *text, size_t count) {
 }
 
 /* Prints as much of *text as fits the width, and leaves in *text what is due on the next line. A
- * text that is too wide is broken at a blank if it has one. Returns the printed width. */
-static size_t print_cell(const char **text, size_t width, FILE *out) {
+ * text that is too wide is cut with an ellipsis, or else broken at a blank if it has one. Returns
+ * the printed width. */
+static size_t print_cell(const char **text, size_t width, bool cuts, FILE *out) {
     const char *cell = *text;
     *text = "";
     if (cell_width(cell) <= width) {
         (void)fputs(cell, out);
         return cell_width(cell);
+    }
+    if (cuts) {
+        (void)fprintf(out, "%.*s…", (int)(skip_characters(cell, width - 1) - cell), cell);
+        return width;
     }
     const char *end = skip_characters(cell, width);
     const char *blank = memrchr(cell, ' ', (size_t)(end - cell) + 1);
@@ -221,7 +226,7 @@ static void print_row(const struct table *table, uint32_t row, const struct layo
         uint32_t next_count = 0;
         for (uint32_t i = 0; i < count; i++) {
             (void)fputs(screen_colour(moods[i]), out);
-            size_t used = print_cell(&texts[i], widths[i], out);
+            size_t used = print_cell(&texts[i], widths[i], table->cuts, out);
             (void)fputs(moods[i] == MOOD_NONE ? "" : SCREEN_PLAIN, out);
             (void)fprintf(out, "%*s", (int)(i + 1 == count ? 0 : widths[i] - used + GAP), "");
             next_count = texts[i][0] == '\0' ? next_count : i + 1;

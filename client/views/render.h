@@ -35,6 +35,7 @@ struct table {
     char **cells;
     uint32_t columns, rows;
     uint32_t coloured; /* bits of columns, see table_colour */
+    bool cuts;         /* each row has one line, and a cell that is too wide is cut */
 };
 
 void table_init(struct table *table, uint32_t columns);

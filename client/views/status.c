@@ -65,12 +65,14 @@ static int widest_word(const json_t *concerns) {
 }
 
 /* Whether the summary above the concerns has already offered this concern's command. A text that
- * ends with the command's purpose, such as "To stop it", would be incomplete without the command.
- */
+ * leads up to the command, as with "To stop it", would be incomplete without it. */
 static bool repeats_summary(const json_t *concern, const json_t *document) {
     const json_t *summary = json_object_get(document, "summary_parts");
-    return field_is(concern, "command", field_text(summary, "command")) &&
-           strcasestr(field_text(concern, "text"), field_text(summary, "purpose")) == NULL;
+    const char *purpose = field_text(summary, "purpose");
+    bool has_purpose =
+        purpose[0] != '\0' && strcasestr(field_text(concern, "text"), purpose) != NULL;
+    bool leads_to_command = has_purpose || field_true(concern, "leads_to_command");
+    return !leads_to_command && field_is(concern, "command", field_text(summary, "command"));
 }
 
 /* "vetoed  reports: by alice until 04:10:00 UTC, "bad deploy": noctuactl unveto reports"; one about

@@ -1,5 +1,6 @@
 /* Says what users will notice of a switchover, for its preview. See sections.h. */
 #include <inttypes.h>
+#include <string.h>
 
 #include "explain/concern.h"
 #include "explain/outage.h"
@@ -20,21 +21,22 @@ static uint64_t seconds_of(const struct promise *promise, enum promise_part firs
     return sum_ms / 1000;
 }
 
-/* A MongoDB client finds the new primary by itself, even from the old region. Noctua can't know
- * that of the clients of a database that `before_switch` promotes. */
-static void say_writes(const struct spec_service *spec, const struct promise *promise,
-                       const char *from, char text[CONCERN_TEXT_SIZE]) {
-    if (spec->before_switch[0] != '\0') {
-        concern_say(text, "Writes may fail while the runbook %s runs", spec->before_switch);
-        if (spec->zone_count > 0) {
-            concern_say(text, ", and for up to %" PRIu64 "s more while DNS still sends users to %s",
-                        seconds_of(promise, PART_PROMOTION, PART_TTL), from);
-        }
-        concern_say(text, ".");
-    } else if (promise->ms[PART_PROMOTION] > 0) {
-        concern_say(text, "Writes fail for up to about %" PRIu64 "s, while the primary changes.",
-                    seconds_of(promise, PART_PROMOTION, PART_PROMOTION));
+/* Appends for how long users still arrive in the old region after the switch. */
+static void say_stragglers(const struct spec_service *spec, const struct promise *promise,
+                           const char *from, char text[CONCERN_TEXT_SIZE]) {
+    bool is_known = true;
+    for (unsigned part = PART_SERVER; part <= PART_BALANCERS; part++) {
+        is_known = is_known && promise->ms[part] != PROMISE_UNKNOWN;
     }
+    concern_say(text, " %s still send users to %s",
+                spec->zone_count > 0 ? "DNS caches" : "Load balancers", from);
+    if (is_known) {
+        concern_say(text, " for up to %" PRIu64 "s more",
+                    seconds_of(promise, PART_SERVER, PART_TTL));
+    } else {
+        concern_say(text, " for a time that Noctua can't estimate");
+    }
+    concern_say(text, ", where their writes may fail.");
 }
 
 json_t *document_interruption(const struct facts *facts, const struct move_preview *preview) {
@@ -49,15 +51,26 @@ json_t *document_interruption(const struct facts *facts, const struct move_previ
                                region_name(facts->state, preview->to));
     }
     char text[CONCERN_TEXT_SIZE] = "";
-    say_writes(spec, &promise, from, text);
-    if (promise.ms[PART_LEASE] > 0) {
-        concern_say(text,
-                    "%sWorkers and writers that obey the lease stop for about %" PRIu64 "s%s.",
-                    text[0] == '\0' ? "" : " ", seconds_of(&promise, PART_LEASE, PART_SWITCH),
-                    spec->before_switch[0] != '\0' ? ", plus the runbook's time" : "");
+    bool has_runbook = spec->before_switch[0] != '\0';
+    bool has_lease = promise.ms[PART_LEASE] > 0;
+    if (has_runbook) {
+        concern_say(text, " Writes may fail while the runbook %s runs.", spec->before_switch);
+    } else if (promise.ms[PART_PROMOTION] > 0) {
+        concern_say(text, " Writes fail for up to about %" PRIu64 "s, while the primary changes.",
+                    seconds_of(&promise, PART_PROMOTION, PART_PROMOTION));
+    }
+    if (has_lease) {
+        concern_say(text, " Workers and writers that obey the lease stop for about %" PRIu64 "s%s.",
+                    seconds_of(&promise, PART_LEASE, PART_SWITCH),
+                    has_runbook ? ", plus the runbook's time" : "");
+    }
+    /* A MongoDB client finds the new primary by itself, even from the old region. */
+    if (has_runbook || has_lease) {
+        say_stragglers(spec, &promise, from, text);
     }
     if (text[0] == '\0') {
-        concern_say(text, "None: %s keeps serving each user until that user has moved.", from);
+        concern_say(text, " None, as long as %s keeps serving the users who haven't moved yet.",
+                    from);
     }
-    return document_text(text);
+    return document_text(text + strlen(" "));
 }

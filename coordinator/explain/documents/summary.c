@@ -111,7 +111,7 @@ static void add_concern_line(void *context, const struct concern *concern) {
     if (concern->region == NONE_INDEX || concern->alarm == ALARM_MOVE_STOPPED ||
         concern->alarm == ALARM_MOVE_TURNED) {
         document_append(summary->rows,
-                        document_format("%s%s %s%s%s", concern->word,
+                        document_format("%s%s %s%s%s", concern_title(concern->word),
                                         concern->service == NONE_INDEX ? "" : ":", concern->text,
                                         concern->command[0] == '\0' ? "" : ": ", concern->command));
     }

@@ -111,8 +111,8 @@ static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
            copies.read_ms != 0 && copies.ready == 0 && copies.words[0] != '\0';
 }
 
-/* Adds the row that says how many copies users would find in the destination, such as "would serve
- * with 3 of today's 12". Its limit is the number of copies that a move wants. */
+/* Adds the row that says how many copies users would find in the destination, such as "has 3 of
+ * the 12 copies that it needs". Its limit is the number of copies that a move wants. */
 static void add_copies(struct ready *ready, uint32_t capacity, const char *what) {
     const struct facts *facts = ready->facts;
     const struct spec_service *service = &facts->state->spec.services[ready->service];

@@ -208,7 +208,7 @@ def test_users_wait_for_the_load_balancer_but_not_for_its_api(tmp_path):
         warning, = noctua.wait_until(lambda: group.warnings("raise web"), 20, "`ready` warns")
         assert "still boots" in warning and "ready_by: load_balancer" in warning
         group.apply_spec(extra=SPEC.replace("web}, ", "web}, ready_by: load_balancer, ready_within: 10s, "))
-        noctua.wait_until(lambda: any("2 of today's 6" in row["value"] for row in group.ask(
+        noctua.wait_until(lambda: any("2 of the 6 copies" in row["value"] for row in group.ask(
             "ready", "nocturnal", check=False)["rows"] if row["what"] == "capacity web"), 20, "the standby is read")
         assert not group.warnings("raise web")
 

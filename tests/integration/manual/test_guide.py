@@ -21,8 +21,10 @@ SHOWN = {name: block for page in manual.MANUAL for name, block in shop.SCREEN.fi
 
 
 def words_of(block):
-    """Times, numbers and the leader differ from run to run, and so do the places where lines are broken."""
-    return sorted(word for word in block.split() if word != "\\" and not re.search(r"\d", word))
+    """Times, numbers and the leader differ from run to run, and so do the places where lines are broken. Regions
+    must come in the same order."""
+    words = sorted(word for word in block.split() if word != "\\" and not re.search(r"\d", word))
+    return words, re.findall("|".join(noctua.REGIONS), block)
 
 
 @pytest.mark.slow

@@ -41,6 +41,19 @@ TEST(test_a_long_command_can_be_pasted_into_a_shell) {
     }
 }
 
+TEST(test_a_value_that_fills_a_line_stays_in_its_command) {
+    breaks("noctuactl failover shop --declare-dead db1.example.com:27017,db2.example.com:27017 "
+           "--reason x",
+           40,
+           "noctuactl failover shop \\\n  --declare-dead \\\n  "
+           "db1.example.com:27017,db2.example.com:27017 \\\n  --reason x\n");
+}
+
+TEST(test_a_command_in_a_sentence_is_not_torn) {
+    breaks("It is over. See noctuactl history shop", 34,
+           "It is over. See\n  noctuactl history shop\n");
+}
+
 TEST(test_words_after_a_command_are_not_joined_to_it) {
     breaks("noctuactl status shop shows how far it is", 30,
            "noctuactl status shop shows\n  how far it is\n");

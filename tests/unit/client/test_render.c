@@ -75,6 +75,22 @@ TEST(test_the_last_column_moves_below_before_a_word_is_broken) {
     free(text);
 }
 
+TEST(test_a_table_that_cuts_has_one_line_a_row) {
+    char *text = NULL;
+    size_t size = 0;
+    FILE *out = open_memstream(&text, &size);
+    struct table table;
+    table_init(&table, 2);
+    table.cuts = true;
+    table_add(&table, (const char *const[]){"SERVICE", "STEP"});
+    table_add(&table, (const char *const[]){"z\xc3\xbcrich-and-more", "waits for copies"});
+    table_print_on(&table, &(struct screen){.width = 16}, out);
+    table_finish(&table);
+    assert_int_equal(fclose(out), 0);
+    assert_string_equal(text, "SERVICE   STEP\nz\xc3\xbcrich-\xe2\x80\xa6  waits\xe2\x80\xa6\n");
+    free(text);
+}
+
 /* Only results have a colour: not the heads, and not a name that reads like a result. */
 TEST(test_colours) {
     char *text = table_on(&(struct screen){.colour = true});

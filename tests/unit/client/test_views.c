@@ -289,6 +289,29 @@ TEST(test_rollbacks) {
           "e       -       ROLLBACK  -    -    0         0      -\n");
 }
 
+static bool status_has(const char *purpose, int services, const char *wanted) {
+    json_t *status = json_pack("{s{ss ss} s[]}", "summary_parts", "purpose", purpose, "command",
+                               "do s0", "concerns");
+    for (int i = 0; i < services; i++) {
+        json_array_append_new(json_object_get(status, "concerns"),
+                              json_pack("{ss ss so ss so si}", "word", "W", "title", "T", "service",
+                                        json_sprintf("s%d", i), "text", "down. To go", "command",
+                                        json_sprintf("do s%d", i), "alike", 0));
+    }
+    char *text = printed(status, view_on_terminal);
+    bool has = strstr(text, wanted) != NULL;
+    free(text);
+    json_decref(status);
+    return has;
+}
+
+TEST(test_a_concern_repeats_the_command_of_the_summary_only_if_its_text_needs_it) {
+    assert_true(status_has("", 1, "\nT  s0: down. To go\n"));
+    assert_true(status_has("To stop", 1, "\nT  s0: down. To go\n"));
+    assert_true(status_has("To go", 1, "\nT  s0: down. To go: do s0\n"));
+    assert_true(status_has("", 5, ". For s0: do s0\n"));
+}
+
 TEST(test_explain) {
     shows(view_explain,
           "{\"headline\": \"NOT MOVED\", \"why\": \"cooldown fails\", \"gates\": [{\"gate\":"

@@ -389,10 +389,19 @@ TEST(test_a_switchover_says_what_users_will_notice, PROMISED) {
     expect_null("interruption");
     show_plan(EXECUTION_SWITCHOVER);
     expect_text("interruption",
-                "None: us-east-1 keeps serving each user until that user has moved.");
+                "None, as long as us-east-1 keeps serving the users who haven't moved yet.");
     spec()->policy.lease_ms = group_service(&group)->longest_lease_ms = 20000;
     show_plan(EXECUTION_SWITCHOVER);
-    expect_text("interruption", "Workers and writers that obey the lease stop for about 23s.");
+    expect_text("interruption",
+                "Workers and writers that obey the lease stop for about 23s. DNS caches still send "
+                "users to us-east-1 for up to 70s more, where their writes may fail.");
+    uint32_t zone_count = spec()->zone_count;
+    spec()->zone_count = 0;
+    show_plan(EXECUTION_SWITCHOVER);
+    assert_non_null(
+        strstr(json_string_value(at("interruption")),
+               "Load balancers still send users to us-east-1 for a time that Noctua can't"));
+    spec()->zone_count = zone_count;
     let_east_die(0);
     show_plan(EXECUTION_SWITCHOVER);
     expect_text("interruption",

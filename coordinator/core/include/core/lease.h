@@ -1,6 +1,6 @@
 /* A lease is a region's time-limited right to write. It is for applications that must stop writing
- * by themselves when their region is no longer active. See "What apply checks" in docs/internals/protocol.md,
- * and tests/model/lease.pml.
+ * by themselves when their region is no longer active. See "What apply checks" in
+ * docs/internals/protocol.md, and tests/model/lease.pml.
  *
  * The committed state says which region may be granted the lease now. It doesn't say when earlier
  * grants expire; only the leader that gave them knows that (executor/leases.h). If a node asks for
