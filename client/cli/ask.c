@@ -53,7 +53,7 @@ static enum error_code session_open(struct session *session, struct error *error
 static int complain_of_connection(const struct options *options, const struct error *error) {
     int status = complain(error);
     if (options->settings_error == NULL && options->settings_origin != NULL) {
-        (void)fprintf(stderr, "%s\n", options->settings_origin);
+        prose_print(stderr, "%s", options->settings_origin);
     }
     return status;
 }

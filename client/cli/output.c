@@ -5,6 +5,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -38,12 +39,16 @@ void output_buffer(struct buffer *text, FILE *out) {
 }
 
 int complain_with(int status, const char *format, ...) {
+    char *text = NULL;
     va_list arguments;
     va_start(arguments, format);
-    (void)fputs("noctuactl: ", stderr);
-    (void)vfprintf(stderr, format, arguments);
-    (void)fputc('\n', stderr);
+    int length = vasprintf(&text, format, arguments);
     va_end(arguments);
+    if (length < 0) {
+        abort(); /* as base/allocate.h does */
+    }
+    prose_print(stderr, "noctuactl: %s", text);
+    free(text);
     return status;
 }
 

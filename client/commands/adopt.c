@@ -63,9 +63,9 @@ static void print_reasons(const json_t *document, const char *state, const char 
         const char *found = field_is(row, "state", "skipped") ? field_text(row, "found") : "";
         const char *command = field_text(row, "command");
         if (field_is(row, "state", state) && !field_is_null(row, "why")) {
-            (void)fprintf(out, "%s  %s%s%s%s: %s%s%s\n", heading, field_text(row, "name"),
-                          found[0] == '\0' ? "" : " (", found, found[0] == '\0' ? "" : ")",
-                          field_text(row, "why"), command[0] == '\0' ? "" : ": ", command);
+            prose_print(out, "%s  %s%s%s%s: %s%s%s", heading, field_text(row, "name"),
+                        found[0] == '\0' ? "" : " (", found, found[0] == '\0' ? "" : ")",
+                        field_text(row, "why"), command[0] == '\0' ? "" : ": ", command);
             heading = "";
         }
     }
@@ -73,7 +73,7 @@ static void print_reasons(const json_t *document, const char *state, const char 
 
 static void view_planned(const json_t *document, FILE *out) {
     if (json_array_size(rows_of(document)) == 0) {
-        (void)fprintf(out, "No service is left to adopt.\n");
+        prose_print(out, "No service is left to adopt.");
         return;
     }
     table_show(table_of(columns, document, "services"), out);
@@ -82,9 +82,9 @@ static void view_planned(const json_t *document, FILE *out) {
 }
 
 static void view_outcome(const json_t *document, FILE *out) {
-    (void)fprintf(out, "Adopted: %zu of %zu.\n",
-                  count_state(document, "adopted") + count_state(document, "owes"),
-                  json_array_size(rows_of(document)) - count_state(document, "released"));
+    prose_print(out, "Adopted: %zu of %zu.",
+                count_state(document, "adopted") + count_state(document, "owes"),
+                json_array_size(rows_of(document)) - count_state(document, "released"));
     print_reasons(
         document, "owes",
         "These can be moved, but a target lacks the new fence. Noctua keeps trying. Until "
@@ -94,7 +94,7 @@ static void view_outcome(const json_t *document, FILE *out) {
     print_reasons(document, "stopped", "Stopped:\n", out);
     print_reasons(document, "released", "Released:\n", out);
     print_reasons(document, "skipped", "For you to decide:\n", out);
-    (void)fprintf(out, "Next: %s\n", ADVICE(status));
+    prose_print(out, "Next: %s", ADVICE(status));
 }
 
 /* --- the steps of the command; each returns an exit code --- */

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "commands.h"
 #include "views/columns.h"
+#include "views/prose.h"
 
 #define OPEN_DEFAULT_MS 60000 /* a pager may not ring for an incident that is resolved at once */
 #define ANSWER_WITHIN_MS 15000
@@ -90,9 +91,9 @@ int run_alarm_test(const struct options *options) {
         status = reached > 0 && reached == json_array_size(rows) ? EXIT_DONE : EXIT_REFUSED;
     }
     if (reached > 0) {
-        (void)fprintf(output_for_words(options),
-                      "Check that a phone rings. The nodes resolve their test alarms after %s.\n",
-                      text_from_duration_ms(for_ms, time));
+        prose_print(output_for_words(options),
+                    "Check that a phone rings. The nodes resolve their test alarms after %s.",
+                    text_from_duration_ms(for_ms, time));
     }
     json_decref(rows);
     return status;

@@ -134,24 +134,24 @@ static void say_left_out(const json_t *document, FILE *out) {
         }
     }
     if (why != NULL) {
-        (void)fprintf(out, "Left out, because you may not approve them: %s. For example, %s\n",
-                      names, why);
+        prose_print(out, "Left out, because you may not approve them: %s. For example, %s", names,
+                    why);
     }
     if (json_array_size(others) > 0) {
-        (void)fprintf(out, "Left out, because no failover waits for approval: %s. See: %s\n",
-                      join_lines(others, ", ", names, sizeof names), ADVICE(status));
+        prose_print(out, "Left out, because no failover waits for approval: %s. See: %s",
+                    join_lines(others, ", ", names, sizeof names), ADVICE(status));
     }
     json_array_foreach(json_object_get(document, "elsewhere"), i, row) {
-        (void)fprintf(out, "Moves out of another region wait for approval: %s\n",
-                      line_of((json_t *)row));
+        prose_print(out, "Moves out of another region wait for approval: %s",
+                    line_of((json_t *)row));
     }
 }
 
 static void view_waiting(const json_t *document, FILE *out) {
     json_t *own = own_services(document);
     if (json_array_size(json_object_get(document, "services")) == 0) {
-        (void)fprintf(out, "No service waits for approval to leave %s.\n",
-                      field_text(document, "region"));
+        prose_print(out, "No service waits for approval to leave %s.",
+                    field_text(document, "region"));
     } else if (json_array_size(own) > 0) {
         struct table table = table_with_columns(columns);
         table_add_array(&table, columns, own, document);
@@ -261,8 +261,8 @@ static int approve_all(struct session *session, const json_t *document) {
     json_decref(approving.status);
     FILE *out = output_for_words(session->options);
     output_document(session->options, document, NULL);
-    (void)fprintf(out, "Approved: %zu of %zu.%s%s\n", done, json_array_size(rows),
-                  done > 0 ? " To follow the moves: " : "", done > 0 ? ADVICE(watch) : "");
+    prose_print(out, "Approved: %zu of %zu.%s%s", done, json_array_size(rows),
+                done > 0 ? " To follow the moves: " : "", done > 0 ? ADVICE(watch) : "");
     say_left_out(document, out);
     (void)fflush(stdout);
     return result == EXIT_DONE

@@ -214,8 +214,8 @@ static int confirm(const struct run *run) {
                        evacuation->count);
     }
     if (!options->yes) {
-        (void)fprintf(output_for_words(options),
-                      "Once %s serves nothing, it goes into maintenance.\n", evacuation->region);
+        prose_print(output_for_words(options), "Once %s serves nothing, it goes into maintenance.",
+                    evacuation->region);
     }
     return options->yes || ask_to_type(options, evacuation->region, purpose) ? -1 : EXIT_CANCELLED;
 }
@@ -279,8 +279,8 @@ static int conclude(const struct run *run) {
         return EXIT_STOPPED;
     }
     if (evacuation->in_maintenance) {
-        (void)fprintf(to, "%s serves nothing any more. It stays in maintenance until: %s\n",
-                      evacuation->region, ADVICE(unmaintenance, evacuation->region));
+        prose_print(to, "%s serves nothing any more. It stays in maintenance until: %s",
+                    evacuation->region, ADVICE(unmaintenance, evacuation->region));
         return EXIT_DONE;
     }
     return run->maintenance;

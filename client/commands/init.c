@@ -431,7 +431,7 @@ static void append_remarks(const struct init_group *group, struct buffer *out) {
                              group->is_extended ? "this node" : "the group");
     }
     if (group->control_count == 0) {
-        buffer_append_text(out, "Warning: without --control hosts, a node that is cut off votes "
+        buffer_append_text(out, "Warning: without --control hosts, a cut-off node votes "
                                 "down every region.\n");
         return;
     }

@@ -387,7 +387,9 @@ static enum error_code take_http(const struct options *options, struct init_grou
                          "leave out --http with --image: the chart opens the HTTP port itself");
     }
     if (parse_address(options->http, 0, &group->http, error) != ERROR_OK) {
-        return error_prefix(error, "--http");
+        return error_set(error, ERROR_INVALID,
+                         "--http: '%.100s' is no address: write 0.0.0.0, or 0.0.0.0:PORT",
+                         options->http);
     }
     if (!is_any_address(&group->http) && !group->is_extended) {
         return error_set(

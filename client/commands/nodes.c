@@ -10,6 +10,7 @@
 #include "commands.h"
 #include "config/control.h"
 #include "core/limits.h"
+#include "views/prose.h"
 
 #define LOOK_EVERY_S 1
 /* Within this time, a new node links to all others and reaches its control hosts. */
@@ -26,8 +27,7 @@ static int change(const struct options *options, Noctua__MemberRequest__Kind kin
     struct answer answer = ask_once(options, &wanted.base, ASK_NEXT_COMMAND);
     answer_show(options, &answer, NULL);
     if (answer.reply == NULL && answer.status == EXIT_UNREACHABLE) {
-        (void)fprintf(stderr, "The command may have taken effect: %s shows the group\n",
-                      ADVICE(nodes));
+        prose_print(stderr, "The command may have taken effect: %s shows the group", ADVICE(nodes));
     }
     return answer_finish(&answer);
 }
@@ -129,13 +129,13 @@ static int remove_node(const struct options *options, const char *name, bool ask
     }
     if (loss.region[0] != '\0' && !node.leads && loss.nodes_left >= VOTERS_LEAST) {
         bool enough = loss.regions_left >= VERDICT_REGIONS_MIN;
-        (void)fprintf(output_for_words(options),
-                      "%s is the only node in %s. Without it the group has nodes in %" PRIu32
-                      " regions%s\n",
-                      name, loss.region, loss.regions_left,
-                      enough ? "; no node checks from that region any more."
-                             : ", and automatic failover needs nodes in 3: nothing would move by "
-                               "itself.");
+        prose_print(output_for_words(options),
+                    "%s is the only node in %s. Without it the group has nodes in %" PRIu32
+                    " regions%s",
+                    name, loss.region, loss.regions_left,
+                    enough ? "; no node checks from that region any more."
+                           : ", and automatic failover needs nodes in 3: nothing would move by "
+                             "itself.");
         bool ends_automation = loss.regions_left + 1 == VERDICT_REGIONS_MIN;
         if (asks && ends_automation && !ask_to_type(options, "yes", "remove it")) {
             return EXIT_CANCELLED;
@@ -160,7 +160,7 @@ static int add_and_wait(const struct options *options, const char *name) {
     /* A script may have started the node a moment ago. The leader refuses a node without a link. */
     while (status == EXIT_DONE && !node.is_member && !node.is_linked &&
            clock_boottime_ms(&clock_system) - begun_ms < patience_ms(options)) {
-        (void)fprintf(output_for_words(options), "waiting for %s to answer\n", name);
+        prose_print(output_for_words(options), "waiting for %s to answer", name);
         (void)fflush(stdout);
         (void)sleep(LOOK_EVERY_S);
         status = read_node(options, name, &node);
@@ -180,8 +180,8 @@ static int add_and_wait(const struct options *options, const char *name) {
                                  "command to continue",
                                  name);
         }
-        (void)fprintf(output_for_words(options), "%s joins: %" PRIu64 " entries behind\n", name,
-                      node.behind);
+        prose_print(output_for_words(options), "%s joins: %" PRIu64 " entries behind", name,
+                    node.behind);
         (void)fflush(stdout);
         (void)sleep(LOOK_EVERY_S);
     }
@@ -261,7 +261,7 @@ int run_nodes_replace(const struct options *options) {
     earlier.hides_document = true;
     status = add_and_wait(&earlier, new);
     if (status == EXIT_DONE) {
-        (void)fprintf(output_for_words(options), "%s has its vote\n", new);
+        prose_print(output_for_words(options), "%s has its vote", new);
         status = await_soundness(&earlier, new, old);
     }
     status = status != EXIT_DONE ? status : read_node(options, old, &node);

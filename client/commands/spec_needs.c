@@ -6,6 +6,7 @@
 #include "views/columns.h"
 #include "commands.h"
 #include "driver/needs.h"
+#include "views/prose.h"
 
 /* Stands for the nodes' own identity, which the spec doesn't name. */
 #define NODES_ARN "ARN_OF_THE_NODES"
@@ -285,10 +286,10 @@ static const struct column host_columns[] = {
 static void print_hosts(const json_t *document, FILE *out) {
     (void)fputs("# Outbound TCP from every node; ? is what the spec doesn't tell\n", out);
     table_show(table_of(host_columns, document, "hosts"), out);
-    (void)fputs("Besides: the peers, `control` and the receivers of alarms in noctuad.yaml, the "
+    prose_print(out,
+                "Besides: the peers, `control` and the receivers of alarms in noctuad.yaml, the "
                 "source of any AWS credentials, DNS and NTP. Programs of runbooks may need further "
-                "hosts and permissions.\n",
-                out);
+                "hosts and permissions.");
 }
 
 static void view_needs(const json_t *document, FILE *out) {

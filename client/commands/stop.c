@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "commands.h"
 #include "stop_obstacle.h"
+#include "views/prose.h"
 
 #define WAIT_DEFAULT_MS 300000
 #define LOOK_EVERY_MS 250
@@ -129,7 +130,7 @@ static void tell(struct stop_wait *wait, const struct stop_obstacle *found) {
         wait->told[wait->told_count].cause = found->cause;
         (void)TEXT_COPY(wait->told[wait->told_count].subject, found->subject);
         wait->told_count++;
-        (void)fprintf(output_for_words(wait->options), "Waiting: %s\n", found->words);
+        prose_print(output_for_words(wait->options), "Waiting: %s", found->words);
         (void)fflush(output_for_words(wait->options));
     }
 }
@@ -175,8 +176,8 @@ static int wait_until_safe(struct stop_wait *wait) {
 }
 
 static void view_safe(const json_t *document, FILE *out) {
-    (void)fprintf(out, "%s can stop now: %s leads, and all other voting nodes are up to date.\n",
-                  field_text(document, "node"), field_text(document, "leader"));
+    prose_print(out, "%s can stop now: %s leads, and all other voting nodes are up to date.",
+                field_text(document, "node"), field_text(document, "leader"));
 }
 
 int run_nodes_prepare_stop(const struct options *options) {

@@ -37,8 +37,8 @@ static void print_notes(const json_t *document, const char *heading, const char 
         const char *note = field_text(service, key);
         const char *command = with_command ? field_text(service, "command") : "";
         if (note[0] != '\0') {
-            (void)fprintf(out, "%s  %s: %s%s%s\n", heading, field_text(service, "name"), note,
-                          command[0] == '\0' ? "" : ": ", command);
+            prose_print(out, "%s  %s: %s%s%s", heading, field_text(service, "name"), note,
+                        command[0] == '\0' ? "" : ": ", command);
             heading = "";
         }
     }

@@ -244,7 +244,7 @@ static const char *as_change(struct cell *cell) {
         return "gets this group's fence";
     }
     const char *then = field_text(cell->row, "then");
-    if (field_is(cell->row, "now", "-")) {
+    if (field_is(cell->row, "now", "-") || field_is(cell->row, "now", "")) {
         return then;
     }
     (void)snprintf(cell->text, PLAN_CELL_SIZE, "%s%s%s", field_text(cell->row, "now"),
