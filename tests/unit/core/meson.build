@@ -83,7 +83,7 @@ foreach name : [
     ),
     suite: ('core_' + name) in lengthy_tests ? 'lengthy' : 'unit',
     protocol: 'exitcode',
-    timeout: 120,
+    timeout: 300, # random_moves has needed over 120 s under ASan on a busy machine
   )
 endforeach
 
