@@ -152,8 +152,8 @@ def live_a_calm_day(shop):
     yield Screen("nodes", "nodes", r"(2/2.*){3}")
     yield Screen("plan", "plan shop", r"2 -> 11")
     yield Screen("interruption", "switchover shop --dry-run", "Interruption", "Interruption", "Gates")
-    yield Screen("verdicts", "status shop", "Users are served", "REGION", "DATABASE")
-    yield Screen("databases", "status shop", "standby", "DATABASE", "CAPACITY")
+    yield Screen("verdicts", "status shop", "(up up up up -.*){2}Users are served", "REGION", "DATABASE")
+    yield Screen("databases", "status shop", r"primary \d.* standby \d", "DATABASE", "CAPACITY")
     yield Screen("capacity", "capacity shop", "11")
 
 
