@@ -5,7 +5,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -39,16 +38,10 @@ void output_buffer(struct buffer *text, FILE *out) {
 }
 
 int complain_with(int status, const char *format, ...) {
-    char *text = NULL;
     va_list arguments;
     va_start(arguments, format);
-    int length = vasprintf(&text, format, arguments);
+    prose_print_after(stderr, "noctuactl: ", format, arguments);
     va_end(arguments);
-    if (length < 0) {
-        abort(); /* as base/allocate.h does */
-    }
-    prose_print(stderr, "noctuactl: %s", text);
-    free(text);
     return status;
 }
 

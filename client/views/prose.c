@@ -103,15 +103,20 @@ void prose_print_on(const char *text, unsigned width, FILE *out) {
     } while (*text++ != '\0');
 }
 
-void prose_print(FILE *out, const char *format, ...) {
+void prose_print_after(FILE *out, const char *head, const char *format, va_list arguments) {
+    char *body = NULL;
     char *text = NULL;
-    va_list arguments;
-    va_start(arguments, format);
-    int length = vasprintf(&text, format, arguments);
-    va_end(arguments);
-    if (length < 0) {
+    if (vasprintf(&body, format, arguments) < 0 || asprintf(&text, "%s%s", head, body) < 0) {
         abort(); /* as base/allocate.h does */
     }
     prose_print_on(text, screen_of(out).width, out);
     free(text);
+    free(body);
+}
+
+void prose_print(FILE *out, const char *format, ...) {
+    va_list arguments;
+    va_start(arguments, format);
+    prose_print_after(out, "", format, arguments);
+    va_end(arguments);
 }
