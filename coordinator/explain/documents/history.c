@@ -17,11 +17,21 @@
 #define DAMAGE_SHOWN_MAX 10
 #define BLOCKED_SHOWN_MAX 5
 
+/* These gates fail whenever a failover has no destination, whatever the cause is. */
+#define GATES_OF_DESTINATION                                                                       \
+    (GATE_BIT(GATE_TARGET_HEALTHY) | GATE_BIT(GATE_REPLICATION_LAG) |                              \
+     GATE_BIT(GATE_MONGO_MEMBER) | GATE_BIT(GATE_DATABASE_TARGET))
+
 /* The gate `mode` is left out beside others: it only means that a person would be asked next. */
 static json_t *blocked_sentence(const struct event *event) {
     char words[GATE_COUNT * 80] = "";
     uint64_t others = event->value & ~(uint64_t)GATE_BIT(GATE_MODE);
     uint64_t failing = others != 0 ? others : event->value;
+    bool rows_name_the_cause = event->to[0] == '\0' && event->lack_rows != 0;
+    if (rows_name_the_cause) {
+        failing &= ~(uint64_t)GATES_OF_DESTINATION;
+        (void)TEXT_APPEND(words, "every region is ruled out");
+    }
     for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
         if ((failing & GATE_BIT(gate)) != 0) {
             (void)TEXT_APPEND(words, "%s%s (gate %s)", words[0] == '\0' ? "" : "; ",

@@ -73,7 +73,8 @@ RULE_MUTANTS = {
     ),
     "gates-ignored": clause(
         "a destination stays a candidate when a gate closes",
-        in_row("gate", "!= REASON_NONE", "!= REASON_NONE && !is_destination(is, r)"),
+        [change for name in ("maintenance", "not_prepared", "no_database", "lag", "promotion_failed")
+         for change in in_row(name, ", ([^,]+),", r", (\1) && !is_destination(is, r),")],
         features="third-region,steer-config",
     ),
     "unsteady-candidate": clause(

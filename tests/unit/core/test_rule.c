@@ -64,6 +64,23 @@ TEST(test_a_candidate_passes_its_gates_now) {
     EXPECT(EAST, PREPARING, LAG);
 }
 
+TEST(test_each_gate_of_a_destination_has_its_row) {
+    static const struct {
+        enum reason gate;
+        const char *row;
+    } cases[] = {{REASON_MAINTENANCE, "maintenance"}, {REASON_NOT_PREPARED, "not_prepared"},
+                 {REASON_ERRORS, "not_prepared"},     {REASON_NO_MEMBER, "no_database"},
+                 {REASON_DATABASE, "no_database"},    {REASON_LAG, "lag"},
+                 {REASON_FAILED, "promotion_failed"}};
+    for (size_t i = 0; i < ARRAY_LENGTH(cases); i++) {
+        begin(MOVER_NOCTUA, STANDING_DEAD);
+        is.regions[WEST].gate = cases[i].gate;
+        judge();
+        assert_int_equal(ruling.reason, cases[i].gate);
+        assert_string_equal(rule_row_name(ruling.row), cases[i].row);
+    }
+}
+
 TEST(test_a_candidate_has_been_up_for_confirm_or_is_starting) {
     begin(MOVER_NOCTUA, STANDING_DEAD);
     set_standing(WEST, STANDING_DEAD);

@@ -305,6 +305,17 @@ TEST(test_a_blocked_move_in_the_history, SHOWN) {
     }
 }
 
+TEST(test_a_blocked_move_without_a_destination_leaves_the_cause_to_its_rows, SHOWN) {
+    struct event event = {.kind = EVENT_BLOCKED,
+                          .value = GATE_BIT(GATE_COOLDOWN) | GATE_BIT(GATE_TARGET_HEALTHY) |
+                                   GATE_BIT(GATE_REPLICATION_LAG) | GATE_BIT(GATE_DATABASE_TARGET),
+                          .lack_rows = 1 << 1};
+    keep(document_event(&event, 1));
+    expect_text("text", "to any region: every region is ruled out; the service has moved too "
+                        "recently (gate cooldown)");
+    expect_text("rule_rows.0.row", "maintenance");
+}
+
 TEST(test_modes, SHOWN) {
     set_mode(MODE_OBSERVE);
     show(document_status, LEADER_PLACE);
