@@ -1,7 +1,8 @@
 /* Keeps open incidents beyond the process and the leader that began them, because an incident must
  * end even if these are gone. Each node saves its open incidents on its disk, for its next process.
- * The leader also sends its incidents to the other nodes, which inherit them when the leader
- * changes. A node also saves the pages that it still owes (incidents_each_owed). */
+ * Incidents aren't in the log, so the leader sends its open ones to the other nodes, every 2 s and
+ * at each change. Those nodes end none that the leader still lists, and inherit them when the
+ * leader changes. A node also saves the pages that it still owes (incidents_each_owed). */
 #include <stdlib.h>
 #include <string.h>
 

@@ -86,8 +86,8 @@ void recover_print_source(const struct noctuad *node, const struct recover_sourc
     }
     print_overrides_and_runs(state);
     if (state->halted && !state->recovery.is_halting) {
-        (void)printf("Warning: automation had halted. If the reason was that the nodes' states "
-                     "differed, this state may be the wrong one. Compare it with another node's, "
+        (void)printf("Warning: automation had halted. If the reason was that the nodes' states\n"
+                     "differed, this state may be the wrong one. Compare it with another node's,\n"
                      "or with a backup.\n");
     }
 }
@@ -139,7 +139,7 @@ void recover_print_terms(const struct noctuad *node, const struct recover_source
     for (uint32_t n = 0; n < source->state->node_count; n++) {
         const char *name = source->state->nodes[n].name;
         if (!is_peer(&options, name)) {
-            (void)printf("Warning: %s isn't in `peers`, so it wasn't asked whether it runs, and "
+            (void)printf("Warning: %s isn't in `peers`, so it wasn't asked whether it runs,\nand "
                          "won't be told to stop.\n",
                          name);
         }
@@ -153,11 +153,12 @@ void recover_print_terms(const struct noctuad *node, const struct recover_source
     (void)printf("An adoption waits only for the leases that this state knows. If a later spec\n"
                  "added or lengthened a `lease`, apply that spec before you adopt.\n");
     (void)printf(
-        "\nNode %s becomes a new group by itself. Open moves and runs end, and automation "
-        "halts.\nNo service has an active region or a lease until you adopt it.\n"
+        "\nNode %s becomes a new group by itself. Open moves and runs end, and\n"
+        "automation halts. No service has an active region or a lease until you adopt it.\n"
         "\nYou vouch that:\n"
         "  - No other node of the old group%s%s%s runs, or will run on its old data.\n"
-        "    An old majority that is only cut off grants leases until it reads a new fence.\n"
+        "    An old majority that is only cut off grants leases until it reads a new\n"
+        "    fence, and for good if a service has no fence.\n"
         "  - This is no trial. An adoption takes the services from any other group.\n"
         "  - No %ssurvivor has a higher term, or the same term and a higher index.\n"
         "    `noctuad recover --show` prints both. Recover on one node only.\n\n",
