@@ -1,7 +1,13 @@
 /* Automatic repairs of DNS records that somebody has pointed to a dead region (core/repair.h). The
  * leader proposes a REPAIR entry. This file trusts the leader about what the records say, and
  * checks every other condition. After each later entry, repairs_withdraw checks that the repair is
- * still justified. */
+ * still justified.
+ *
+ * Each `dns` step reads its zone again, and is refused unless the wrong records still all point to
+ * the named region. A repair is withdrawn if votes, a suspicion or an override forbid it before the
+ * zone has accepted its changes. A refused or withdrawn repair ends as cancelled, and still counts
+ * towards the hourly limit. A repair holds up no suspicion, and gives way to every other
+ * operation. */
 #include "core/repair.h"
 
 #include <assert.h>
