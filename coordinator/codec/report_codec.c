@@ -127,6 +127,7 @@ DEFINE_TABLE(report_opinion_table, struct report_opinion, observed_opinion,
     ROW_BOOL(struct report_opinion, began_unseen),
     ROW_PLACES(struct report_opinion, databases, database_reading_table),
     ROW_BOOL(struct report_opinion, fails_alone),
+    ROW_BOOL(struct report_opinion, url_works),
 );
 
 static DEFINE_TABLE(mongo_optime_table, struct mongo_optime, mongo_optime,

@@ -240,6 +240,9 @@ DEFINE_TABLE(ruling_table, struct ruling, ruling,
     ROW_TIME(struct ruling, retry_ms),
     ROW_TIME(struct ruling, certain_ms),
     ROW_ANY(struct ruling, row),
+    ROW_BOOL(struct ruling, url_works),
+    ROW_BOOL(struct ruling, has_old_primary),
+    ROW_TIME(struct ruling, loss_ms),
 );
 
 DEFINE_TABLE(service_table, struct service, service,
@@ -345,6 +348,7 @@ static DEFINE_TABLE(move_table, struct move, move_row,
     ROW_ENUM(struct move, ending, MOVE_ENDING_COUNT),
     ROW_ANY(struct move, cause),
     ROW_ANY(struct move, cause_row),
+    ROW_TIME(struct move, ruled_loss_ms),
 );
 
 static DEFINE_TABLE(spec_revision_table, struct spec_revision, spec_revision,

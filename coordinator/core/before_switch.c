@@ -260,6 +260,19 @@ void before_switch_follow_pauses(struct apply *a) {
 
 /* --- the step and its run --- */
 
+uint64_t before_switch_end_index(const struct state *state, uint32_t service) {
+    const struct spec_service *spec = &state->spec.services[service];
+    for (uint64_t i = 1; i <= state->event_count && i <= EVENT_MAX; i++) {
+        const struct event *event = &state->events[(state->event_count - i) % EVENT_MAX];
+        bool is_end = event->kind == EVENT_RUN_ENDED || event->kind == EVENT_RUN_ASKS;
+        if (is_end && text_equal(event->service, spec->name) &&
+            text_equal(event->subject, spec->before_switch)) {
+            return event->index;
+        }
+    }
+    return 0;
+}
+
 /* Returns the execution's step `before_switch` if it is under way, or else NULL. */
 static struct step *find_open_step(struct execution *execution) {
     for (uint32_t i = 0; i < execution->step_count; i++) {

@@ -171,6 +171,16 @@ bool move_has_left_dead_region(const struct state *state, uint32_t service) {
            standing_of(state, service, users) == STANDING_DEAD;
 }
 
+bool move_has_way_back(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    uint32_t users = move_users_region(service);
+    bool has_old_primary =
+        service->ruling.epoch == execution->epoch && service->ruling.has_old_primary;
+    bool goes_on = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
+    return goes_on && has_old_primary && execution->to == service->active &&
+           users != service->active && service->back_ms[users] != STEADY_DOWN;
+}
+
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -243,8 +253,8 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
  *
  * Noctua's failover replaces a switchover, the undo of a switchover, or a move that has nothing
  * more to take away from the users' region. All other moves are replaced by TURN. A
- * person's failover replaces a move that only prepares, or whose new active region is down, or a
- * switchover whose old region is down. */
+ * person's failover replaces a move that only prepares, or whose new active region is down, or that
+ * has a way back (move_has_way_back), or a switchover whose old region is down. */
 static bool gives_way_to_failover(const struct service *service, bool automatic) {
     const struct execution *execution = &service->execution;
     const struct step *force = execution_find_step(execution, STEP_FORCE);
@@ -258,7 +268,7 @@ static bool gives_way_to_failover(const struct service *service, bool automatic)
     if (!automatic) {
         bool is_down = service->back_ms[service->active] == STEADY_DOWN;
         return execution->to == service->active
-                   ? is_down
+                   ? is_down || move_has_way_back(service)
                    : (!move_has_cut_over(execution) && !move_is_persons_failover(execution)) ||
                          (is_down && execution->kind == EXECUTION_SWITCHOVER);
     }

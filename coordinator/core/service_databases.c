@@ -47,6 +47,7 @@ static void read_watched(const struct state *state, uint32_t service, uint32_t d
         struct database_finding finding = database_find_in_view(view, r);
         ret->regions[r] = (struct database_in_region){
             .role = finding.role,
+            .began_index = view->regions[r].began_index,
             .has_obstacle = !database_can_be_promoted(&finding),
             .lag = database_read_lag_gate(state, service, database, r, &finding),
         };
@@ -68,4 +69,43 @@ void service_databases_read(const struct state *state, const struct policy_input
         read_watched(state, service, d, &view, &ret->each[ret->count++]);
         ret->is_read = ret->is_read && view.is_read;
     }
+}
+
+uint64_t service_databases_loss_ms(const struct service_databases *databases, uint32_t region) {
+    uint64_t most_ms = 0;
+    for (uint32_t d = 0; d < databases->count; d++) {
+        uint64_t ms = database_loss_ms(&databases->each[d].regions[region].lag);
+        if (databases->each[d].kind == DATABASE_KIND_WATCHED && ms > most_ms) {
+            most_ms = ms;
+        }
+    }
+    return most_ms;
+}
+
+uint32_t service_databases_primaries(const struct service_databases *databases, uint64_t index) {
+    uint32_t regions = 0;
+    for (uint32_t d = 0; d < databases->count; d++) {
+        const struct service_database *database = &databases->each[d];
+        for (uint32_t r = 0; database->kind == DATABASE_KIND_WATCHED && r < REGION_MAX; r++) {
+            regions |= database->regions[r].began_index >= index
+                           ? database->primaries & UINT32_C(1) << r
+                           : 0;
+        }
+    }
+    return regions;
+}
+
+bool service_databases_stay_in(const struct service_databases *databases, uint32_t from,
+                               uint32_t to, uint64_t index) {
+    for (uint32_t d = 0; d < databases->count; d++) {
+        const struct service_database *database = &databases->each[d];
+        bool is_current =
+            database->kind == DATABASE_KIND_SET || (database->regions[from].began_index >= index &&
+                                                    database->regions[to].began_index >= index);
+        if (!is_current || database->primaries != UINT32_C(1) << from ||
+            database->regions[to].role == DATABASE_CHANGING) {
+            return false;
+        }
+    }
+    return true;
 }

@@ -136,6 +136,18 @@ uint32_t spec_find_check(const struct spec_service *service, const char *name) {
     return find_named(service->checks, sizeof *service->checks, service->check_count, name);
 }
 
+uint32_t spec_find_database_sharer(const struct spec *spec, uint32_t service, uint32_t database) {
+    const char *program = spec->services[service].databases[database].program;
+    for (uint32_t s = 0; s < spec->service_count; s++) {
+        for (uint32_t d = 0; s != service && d < spec->services[s].database_count; d++) {
+            if (text_equal(spec->services[s].databases[d].program, program)) {
+                return s;
+            }
+        }
+    }
+    return NONE_INDEX;
+}
+
 uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name) {
     return find_named(runbook->inputs, sizeof *runbook->inputs, runbook->input_count, name);
 }

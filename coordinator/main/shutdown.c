@@ -66,6 +66,7 @@ static void close_modules(struct noctuad *node) {
     aws_session_release(node->aws);
     probe_mongo_destroy(node->observer.sets, on_module_closed, count_open_module(node));
     mongo_client_destroy(node->mongo, on_module_closed, count_open_module(node));
+    check_trials_close(&node->check_trials, on_module_closed, count_open_module(node));
     probe_engine_destroy(node->observer.engine, on_module_closed, count_open_module(node));
     probe_control_destroy(node->observer.control, on_module_closed, count_open_module(node));
     replica_stop(node->replica, on_module_closed, count_open_module(node));

@@ -476,7 +476,15 @@ static bool verify_served(void *context, uint32_t service, uint32_t region) {
            url_watch_verify_served(node->url_watch, service, region);
 }
 
+static bool try_checks(void *context, const struct spec *spec, check_trial_cb callback,
+                       void *callback_context) {
+    struct noctuad *node = context;
+    return check_trials_begin(&node->check_trials, spec, callback, callback_context);
+}
+
 static enum error_code start_probes(struct noctuad *node, struct error *error) {
+    node->check_trials = (struct check_trials){
+        .loop = node->loop, .entropy = node->entropy, .observer = &node->observer};
     struct probe_engine_options options = {
         .applied_index = applied_index,
         .on_result = on_probe_result,
@@ -550,6 +558,7 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
                   .test_alarm = operator_test_alarm,
                   .look_at_latch = node_read_latch,
                   .survey_names = node_survey_names,
+                  .try_checks = try_checks,
                   .find_whereabouts = operator_find_whereabouts,
                   .selftest = node_selftest,
                   .read_output = operator_read_output},

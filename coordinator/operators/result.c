@@ -418,6 +418,9 @@ static void say_done(const struct operator_request *request, const struct facts 
         break;
     case NOCTUA__REQUEST__BODY_SPEC_APPLY:
         say_spec(facts, index, answer);
+        if (request->check_warning[0] != '\0') {
+            (void)TEXT_APPEND(answer->message, "\nwarning: %s", request->check_warning);
+        }
         break;
     case NOCTUA__REQUEST__BODY_RUN:
     case NOCTUA__REQUEST__BODY_RUN_CHOICE:

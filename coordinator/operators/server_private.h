@@ -13,6 +13,7 @@
 #include <stdint.h>
 #include <uv.h>
 
+#include "config/findings.h"
 #include "explain/documents.h"
 #include "explain/preview.h"
 #include "operators/server.h"
@@ -81,9 +82,10 @@ struct operator_request {
     struct operator_server *server;
     struct operator_client *client; /* NULL once the client has its answer, or is gone */
     Noctua__Request *message;
-    struct command *command;   /* what is proposed to the log; NULL for a query */
-    struct spec *spec;         /* parsed from the text of `spec apply` */
-    char node_name[NAME_SIZE]; /* the node that `transfer-leader` makes the leader */
+    struct command *command;                  /* what is proposed to the log; NULL for a query */
+    struct spec *spec;                        /* parsed from the text of `spec apply` */
+    char check_warning[FINDING_MESSAGE_SIZE]; /* what a trial of that spec's checks has found */
+    char node_name[NAME_SIZE];                /* the node that `transfer-leader` makes the leader */
     uint64_t begun_ms;
     bool waiting; /* for a callback or for another node; request_end then keeps the request */
     struct operator_request *next_passed;

@@ -183,7 +183,23 @@ static void check_against_state(const struct facts *facts, const struct command_
     }
 }
 
-void operator_spec_preview(struct operator_request *request, const struct facts *facts) {
+/* Begins a trial of the new and changed checks of request->spec, after which `callback` goes on
+ * with the request. Returns false if there is no trial. A check can send the node's secrets to any
+ * address, so only a person who may apply the spec gets a trial. */
+static bool try_checks(struct operator_request *request,
+                       void (*callback)(void *context, const char *warning)) {
+    const struct operator_calls *calls = &request->server->calls;
+    bool may_apply = request->client->role >= command_least_role(COMMAND_SPEC);
+    request->waiting = may_apply && calls->try_checks != NULL &&
+                       calls->try_checks(calls->context, request->spec, callback, request);
+    return request->waiting;
+}
+
+static void on_preview_tried(void *context, const char *warning);
+
+/* `trial_warning` is NULL until the checks have been tried. */
+static void preview_spec(struct operator_request *request, const struct facts *facts,
+                         const char *trial_warning) {
     struct answer answer = {.index = facts->state->applied_index, .stale = request->is_stale};
     struct spec_findings findings = {0};
     struct command_spec c = {0};
@@ -193,9 +209,47 @@ void operator_spec_preview(struct operator_request *request, const struct facts 
         return;
     }
     if (parse(request, facts, &findings, &c, &answer)) {
+        if (trial_warning == NULL && try_checks(request, on_preview_tried)) {
+            return;
+        }
+        bool warns = trial_warning != NULL && trial_warning[0] != '\0';
+        if (warns) {
+            findings_add(&findings, FINDING_WARNING, 0, 0, "%s", trial_warning);
+        }
         check_against_state(facts, &c, &findings, &answer);
+        if (warns) { /* noctuactl prints only the findings that it has made itself */
+            (void)TEXT_APPEND(answer.message, "\nwarning: %s", trial_warning);
+        }
     }
     request_answer(request, &answer);
+}
+
+/* The state may have changed during the trial, so the preview begins anew. */
+static void on_preview_tried(void *context, const char *warning) {
+    struct operator_request *request = context;
+    if (request_resume(request)) {
+        const struct operator_calls *calls = &request->server->calls;
+        struct facts facts;
+        (request->is_stale ? calls->shown_facts : calls->facts)(calls->context, &facts);
+        free(request->spec);
+        request->spec = NULL;
+        preview_spec(request, &facts, warning);
+        request_end(request);
+    }
+}
+
+void operator_spec_preview(struct operator_request *request, const struct facts *facts) {
+    preview_spec(request, facts, NULL);
+}
+
+/* A failing check only warns, because the region may really be down, or its application may be
+ * deployed right after the spec. */
+static void on_tried(void *context, const char *warning) {
+    struct operator_request *request = context;
+    if (request_resume(request)) {
+        (void)TEXT_COPY(request->check_warning, warning);
+        operator_command_propose(request);
+    }
 }
 
 void operator_spec_begin(struct operator_request *request, const struct facts *facts) {
@@ -205,9 +259,9 @@ void operator_spec_begin(struct operator_request *request, const struct facts *f
         return;
     }
     struct command_spec *c = &request->command->spec;
-    if (parse(request, facts, &findings, c, &answer) && is_readable_by_all(facts, c, &answer)) {
-        operator_command_propose(request);
-    } else {
+    if (!parse(request, facts, &findings, c, &answer) || !is_readable_by_all(facts, c, &answer)) {
         request_answer(request, &answer);
+    } else if (!try_checks(request, on_tried)) {
+        operator_command_propose(request);
     }
 }

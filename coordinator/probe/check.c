@@ -218,7 +218,9 @@ void probe_check_start(struct probe_check *check) {
 void probe_check_spread(struct probe_check *check) {
     assert(check->phase == PROBE_IDLE);
     if (sends_probes(check)) {
-        arm(check, entropy_between(check->engine->entropy, 0, check->target.interval_ms - 1));
+        uint64_t latest_ms =
+            check->engine->options.starts_at_once ? 0 : check->target.interval_ms - 1;
+        arm(check, entropy_between(check->engine->entropy, 0, latest_ms));
     }
 }
 

@@ -3,6 +3,7 @@ probe_dep = declare_dependency(
     'probe',
     'answer.c',
     'check.c',
+    'check_trial.c',
     'cloudwatch_checks.c',
     'cloudwatch_plan.c',
     'control.c',

@@ -60,9 +60,9 @@ static void fill_source(const struct spec_check *check, const char *url, const c
     }
 }
 
-static void fill_target(const struct observer *observer, const struct spec *spec,
-                        const struct spec_check *check, uint32_t service, uint32_t region,
-                        struct probe_target *ret) {
+void observer_fill_target(const struct observer *observer, const struct spec *spec,
+                          const struct spec_check *check, uint32_t service, uint32_t region,
+                          struct probe_target *ret) {
     static const enum probe_type types[CHECK_TYPE_COUNT] = {
 #define X(number, NAME, scheme, PROBE) [CHECK_##NAME] = PROBE_TYPE_##PROBE,
 #include "core/check_kinds.def"
@@ -149,7 +149,7 @@ static uint32_t fill_targets(const struct observer *observer, const struct state
                     continue;
                 }
                 if (targets != NULL) {
-                    fill_target(observer, &state->spec, check, s, r, &targets[count]);
+                    observer_fill_target(observer, &state->spec, check, s, r, &targets[count]);
                 }
                 count++;
             }

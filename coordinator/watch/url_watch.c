@@ -8,6 +8,7 @@
 
 #include "base/allocate.h"
 #include "base/text.h"
+#include "core/move.h"
 #include "poller/reach_record.h"
 
 #define REQUESTS_MAX 8 /* the limit on concurrent requests */
@@ -21,11 +22,11 @@
  * failures no longer show that users are affected. */
 #define DISTRUST_AFTER_MS (UINT64_C(10) * 60 * 1000)
 
-/* For THROTTLED_KEPT_MS after a region has throttled a probe, `public_url` is requested there every
- * THROTTLED_AGAIN_MS, so that the next probe finds a fresh result. A success shows for
- * SERVED_KEPT_MS that users are served, so a real outage is noticed at most that much later. */
+/* `public_url` is requested every HURRIED_AGAIN_MS in a users' region that is voted down, and for
+ * THROTTLED_KEPT_MS in a region that has throttled a probe. A success shows for SERVED_KEPT_MS that
+ * users are served, so a real outage is noticed at most that much later. */
 #define THROTTLED_KEPT_MS 120000
-#define THROTTLED_AGAIN_MS 2000
+#define HURRIED_AGAIN_MS 2000
 #define SERVED_KEPT_MS 6000
 
 /* Records whether this node's request for one `public_url` at one destination has succeeded before.
@@ -35,6 +36,9 @@ struct history {
     uint64_t id;               /* a hash of the request and its destination (identify_request) */
     uint64_t failing_since_ms; /* 0 unless the last request failed while there was no outage */
     bool has_worked;
+    /* Since when the destination is the users' region and is voted down, or 0. And when the last
+     * request has ended, if it began since then and has worked; otherwise 0. */
+    uint64_t voted_down_ms, worked_while_down_ms;
 };
 
 /* The schedule and latest findings of the requests for one service in one region. */
@@ -130,12 +134,15 @@ static void note_history(struct trial *trial, enum url_outcome outcome, uint64_t
     } else if (now_ms - history.failing_since_ms >= DISTRUST_AFTER_MS) {
         history.has_worked = false;
     }
+    bool began_while_down = history.voted_down_ms != 0 && trial->began_ms >= history.voted_down_ms;
+    history.worked_while_down_ms = began_while_down && outcome == URL_WORKS ? now_ms : 0;
     share_history(trial->watch, history);
 }
 
-static void hurry_if_throttled(struct trial *trial, uint64_t now_ms) {
-    uint64_t due_ms = trial->began_ms + THROTTLED_AGAIN_MS;
-    if (now_ms < trial->throttled_until_ms && trial->began_ms != 0 && due_ms < trial->due_ms) {
+static void hurry_if_needed(struct trial *trial, uint64_t now_ms) {
+    uint64_t due_ms = trial->began_ms + HURRIED_AGAIN_MS;
+    bool is_needed = now_ms < trial->throttled_until_ms || trial->history.voted_down_ms != 0;
+    if (is_needed && trial->began_ms != 0 && due_ms < trial->due_ms) {
         trial->due_ms = due_ms;
     }
 }
@@ -164,7 +171,7 @@ static void on_done(void *context, const struct url_finding findings[URL_FAMILY_
         memcpy(trial->findings, findings, sizeof trial->findings);
         note_history(trial, outcome, now_ms);
         trial->worked_ms = outcome == URL_WORKS ? now_ms : 0;
-        hurry_if_throttled(trial, now_ms);
+        hurry_if_needed(trial, now_ms);
     }
     start_due_requests(watch);
 }
@@ -222,6 +229,21 @@ static void start_due_requests(struct url_watch *watch) {
     }
 }
 
+/* Notes whether the trial's region has the users and is voted down. Without a record, the request
+ * goes to the public name, which a CDN may answer, so it says nothing about the region. */
+static void follow_votes(struct trial *trial) {
+    const struct state *state = poller_state(&trial->watch->poller);
+    const struct service *service = &state->services[trial->service];
+    bool is_voted_down =
+        service_is_managed(service) && trial->region == move_users_region(service) &&
+        !standing_is_alive(standing_by_votes(state, trial->service, trial->region));
+    if (!is_voted_down || state->spec.services[trial->service].public_url.record[0] == '\0') {
+        trial->history.voted_down_ms = trial->history.worked_while_down_ms = 0;
+    } else if (trial->history.voted_down_ms == 0) {
+        trial->history.voted_down_ms = trial->due_ms = poller_now_ms(&trial->watch->poller);
+    }
+}
+
 /* Creates the service's trials (one URL test for each region) if they don't exist yet. If a region
  * has changed from standby to active or back, a different answer may be expected of it, so its
  * findings are discarded and a new request is due at once. */
@@ -243,6 +265,7 @@ static void follow_service(struct url_watch *watch, uint32_t service) {
             trial->history.id = identify_request(&state->spec, service, r);
             trial->history.failing_since_ms = 0;
         }
+        follow_votes(trial);
     }
 }
 
@@ -317,11 +340,16 @@ static struct trial *find_trials(const struct url_watch *watch, uint32_t service
 }
 
 void url_watch_add_to_report(const struct url_watch *watch, struct report *report) {
+    uint64_t now_ms = poller_now_ms(&watch->poller);
+    bool tells_evidence = state_has(poller_state(&watch->poller), FEATURE_URL_EVIDENCE);
     for (uint32_t s = 0; s < report->service_count; s++) {
         const struct trial *trials = find_trials(watch, s);
         for (uint32_t r = 0; trials != NULL && r < watch->region_count; r++) {
             memcpy(report->opinions[s][r].public_url, trials[r].findings,
                    sizeof trials[r].findings);
+            uint64_t worked_ms = trials[r].history.worked_while_down_ms;
+            report->opinions[s][r].url_works =
+                tells_evidence && worked_ms != 0 && now_ms - worked_ms < SERVED_KEPT_MS;
         }
     }
 }
@@ -335,7 +363,7 @@ bool url_watch_verify_served(struct url_watch *watch, uint32_t service, uint32_t
     struct trial *trial = &trials[region];
     uint64_t now_ms = poller_now_ms(&watch->poller);
     trial->throttled_until_ms = now_ms + THROTTLED_KEPT_MS;
-    hurry_if_throttled(trial, now_ms);
+    hurry_if_needed(trial, now_ms);
     start_due_requests(watch);
     return trial->worked_ms != 0 && now_ms - trial->worked_ms < SERVED_KEPT_MS;
 }

@@ -26,10 +26,10 @@ static const char help[] =
     "                  [--batch N] [--shrink] [--with FEATURE,...] [--without FAULT,...] "
     "[--small]\n"
     "                  [--set] [--month] [--ready] [--story NAME] [--salt N] [--staged NAME]\n"
-    "                  [--wild] [--loss] [--rivals] [--no-databases]\n"
+    "                  [--wild] [--loss] [--rivals] [--old-features]\n"
     "                  [--all-pairs] [--random-rule] [--without-standings]\n"
     "                  [--nights] [--plain] [--on-call] [--level N] [--limits] [--trace-all]\n"
-    "                  [--long-lag]\n"
+    "                  [--long-lag] [--cooldown S]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -37,7 +37,8 @@ static const char help[] =
     "the --without, --small (three nodes, one service) and --salt (another course) that make it.\n"
     "--set: in each world there is a replica set, which fails, and hardly anything else does.\n"
     "--with: each world has these features; README.md lists them.\n"
-    "--no-databases: no world draws the feature `databases`, as when the named seeds were found.\n"
+    "--old-features: no world draws `databases` or a later feature, as when the named seeds were "
+    "found.\n"
     "--wild: no world is calm; nodes, disks and links fail more often.\n"
     "--all-pairs: the run fails unless every possible pair of features and faults has met.\n"
     "--without-standings: the judge of standings is off, so that mutants reach other judges.\n"
@@ -319,22 +320,39 @@ static void take_large_pages(char **argv) {
 
 int main(int argc, char **argv) {
     static const struct option long_options[] = {
-        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
-        {"jobs", required_argument, NULL, 'j'},    {"seconds", required_argument, NULL, 't'},
-        {"batch", required_argument, NULL, 'b'},   {"shrink", no_argument, NULL, 'k'},
-        {"without", required_argument, NULL, 'w'}, {"small", no_argument, NULL, 'm'},
-        {"set", no_argument, NULL, 'o'},           {"salt", required_argument, NULL, 'a'},
-        {"with", required_argument, NULL, 'W'},    {"wild", no_argument, NULL, 'i'},
-        {"all-pairs", no_argument, NULL, 'p'},     {"staged", required_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 'v'},         {"month", no_argument, NULL, 'M'},
-        {"help", no_argument, NULL, 'h'},          {"ready", no_argument, NULL, 'R'},
-        {"loss", no_argument, NULL, 'L'},          {"rivals", no_argument, NULL, '2'},
-        {"story", required_argument, NULL, 'S'},   {"without-standings", no_argument, NULL, 'q'},
-        {"random-rule", no_argument, NULL, 'r'},   {"nights", no_argument, NULL, 'N'},
-        {"plain", no_argument, NULL, 'P'},         {"on-call", no_argument, NULL, 'O'},
-        {"long-lag", no_argument, NULL, 'G'},      {"level", required_argument, NULL, 'l'},
-        {"limits", no_argument, NULL, 'I'},        {"trace-all", no_argument, NULL, 'V'},
-        {"no-databases", no_argument, NULL, 'D'},  {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"seconds", required_argument, NULL, 't'},
+        {"batch", required_argument, NULL, 'b'},
+        {"shrink", no_argument, NULL, 'k'},
+        {"without", required_argument, NULL, 'w'},
+        {"small", no_argument, NULL, 'm'},
+        {"set", no_argument, NULL, 'o'},
+        {"salt", required_argument, NULL, 'a'},
+        {"with", required_argument, NULL, 'W'},
+        {"wild", no_argument, NULL, 'i'},
+        {"all-pairs", no_argument, NULL, 'p'},
+        {"staged", required_argument, NULL, 'g'},
+        {"trace", no_argument, NULL, 'v'},
+        {"month", no_argument, NULL, 'M'},
+        {"help", no_argument, NULL, 'h'},
+        {"ready", no_argument, NULL, 'R'},
+        {"loss", no_argument, NULL, 'L'},
+        {"rivals", no_argument, NULL, '2'},
+        {"story", required_argument, NULL, 'S'},
+        {"without-standings", no_argument, NULL, 'q'},
+        {"random-rule", no_argument, NULL, 'r'},
+        {"nights", no_argument, NULL, 'N'},
+        {"plain", no_argument, NULL, 'P'},
+        {"on-call", no_argument, NULL, 'O'},
+        {"cooldown", required_argument, NULL, 'C'},
+        {"long-lag", no_argument, NULL, 'G'},
+        {"level", required_argument, NULL, 'l'},
+        {"limits", no_argument, NULL, 'I'},
+        {"trace-all", no_argument, NULL, 'V'},
+        {"old-features", no_argument, NULL, 'D'},
+        {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
     struct sim_options options = {.seed = 1, .seconds = SEED_SECONDS_DEFAULT};
@@ -372,8 +390,11 @@ int main(int argc, char **argv) {
         case 'W':
             force_features(optarg, &options);
             break;
+        case 'C':
+            options.cooldown_s = number(optarg);
+            break;
         case 'D':
-            options.no_databases = true;
+            options.has_old_features = true;
             break;
         case 'i':
             options.wild = true;

@@ -38,8 +38,11 @@ static uint32_t needs_of(int item) {
  * by itself what becomes of the writes that were under way. Only a staging damages states. */
 static bool is_drawn(int item) {
     enum sim_fault fault = fault_of(item);
-    return item < WITH_COUNT || !(sim_fault_is_outcome(fault) || fault == SIM_DISK_LOST ||
-                                  fault == SIM_DISK_TORN || fault == SIM_STATE_DAMAGED);
+    if (item < WITH_COUNT) {
+        return (needs_of(item) & FEATURES_OF_NIGHTS_ONLY) == 0;
+    }
+    return !(sim_fault_is_outcome(fault) || fault == SIM_DISK_LOST || fault == SIM_DISK_TORN ||
+             fault == SIM_STATE_DAMAGED);
 }
 
 /* A group doesn't promise to bear two of these, so a world has at most one. */

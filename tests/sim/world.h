@@ -78,7 +78,7 @@ struct sim_options {
     bool small;             /* three nodes, one service, one zone */
     bool of_set;            /* the replica set fails, its majority too, and hardly anything else */
     uint32_t with;          /* bits of the features that each world has */
-    bool no_databases;      /* the feature `databases` is never drawn */
+    bool has_old_features;  /* `databases` and the later features are never drawn */
     bool wild;              /* no world is calm */
     bool without_standings; /* the judge doesn't compare standings with its count of the votes */
     bool has_random_rule;   /* random_rule.h */
@@ -88,6 +88,7 @@ struct sim_options {
     bool of_rivals;         /* rivals.c */
     bool of_night;          /* night.h */
     bool has_on_call;       /* a night in which somebody types what the pages say */
+    uint64_t cooldown_s;    /* of nights; 0 means the default */
     bool has_long_lag;      /* a night whose `max_lag` is longer than a step-down waits */
     bool is_plain;          /* a night in which home only dies, or nothing happens */
     bool lists_limits; /* a line for every fault of a night, also for one that a limit forces */

@@ -81,7 +81,9 @@ static uint32_t find_allowed(const struct sim_options *options) {
 
 void features_draw(struct sim *sim) {
     const struct sim_options *options = &sim->options;
-    uint32_t allowed = find_allowed(options) & ~(options->no_databases ? WITH(DATABASES) : 0);
+    uint32_t allowed = find_allowed(options);
+    allowed &= options->of_night ? UINT32_MAX : ~FEATURES_OF_NIGHTS_ONLY;
+    allowed &= options->has_old_features ? WITH(DATABASES) - 1 : UINT32_MAX;
     struct chance chance;
     chance_seed(&chance, options->seed ^ SALT);
     sim->features = features_complete(options->with | (options->of_set ? WITH(SET) : 0) |

@@ -32,7 +32,10 @@
     X(FIVE_NODES, "five-nodes", 20, NOTHING)                                                       \
     X(SETBACKS, "setbacks", 35, NOTHING)                                                           \
     X(EARLY_RAISE, "early-raise", 25, CAPACITY)                                                    \
-    X(DATABASES, "databases", 35, BEFORE_SWITCH)
+    X(DATABASES, "databases", 35, BEFORE_SWITCH)                                                   \
+    X(SLOW_PROMOTION, "slow-promotion", 25, DATABASES)                                             \
+    X(PUBLIC_URL, "public-url", 50, NOTHING)                                                       \
+    X(FRONT_PAGE, "front-page", 40, PUBLIC_URL)
 
 enum world_feature {
 #define X(name, word, percent, whole) WITH_##name,
@@ -44,6 +47,7 @@ enum world_feature {
 
 /* Sets of features are the bits of a uint32_t. */
 #define WITH(name) (UINT32_C(1) << WITH_##name)
+#define FEATURES_OF_NIGHTS_ONLY (WITH(SLOW_PROMOTION) | WITH(PUBLIC_URL) | WITH(FRONT_PAGE))
 
 const char *feature_word(enum world_feature feature);
 /* WITH_NOTHING: there is none of that name. */

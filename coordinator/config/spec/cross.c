@@ -396,6 +396,21 @@ static void check_rto(const struct spec_reader *reader, uint32_t service) {
     }
 }
 
+/* The later of the two services gets the warning. */
+static void check_shared_databases(const struct spec_reader *reader, uint32_t service) {
+    const struct spec_service *s = &reader->spec->services[service];
+    for (uint32_t d = 0; d < s->database_count; d++) {
+        uint32_t other = spec_find_database_sharer(reader->spec, service, d);
+        if (other < service) {
+            find_warning(reader->findings, yaml_find(reader->services[service].node, "databases"),
+                         "%s and %s both promote %s, so a move of either takes the database from "
+                         "the other. Make them one service, with the checks and records of both. "
+                         "If these are two databases, give their programs different arguments",
+                         reader->spec->services[other].name, s->name, s->databases[d].name);
+        }
+    }
+}
+
 static void check_record_values(const struct spec_reader *reader, uint32_t service) {
     for (uint32_t i = 0; i < reader->spec->services[service].record_count; i++) {
         struct name_findings found = {.count = 0};
@@ -434,6 +449,7 @@ void check_spec(const struct spec_reader *reader) {
             check_record_values(reader, service);
             check_steering(reader, service);
             check_query_windows(reader, service);
+            check_shared_databases(reader, service);
             check_rpo(reader, service);
             check_rto(reader, service);
         }

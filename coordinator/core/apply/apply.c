@@ -105,6 +105,7 @@ void history_add_move(struct apply *a, uint32_t service) {
         history_add_step_name(move, execution->steps[i].name);
     }
     record_promotion_loss(a->state, service, move);
+    move->ruled_loss_ms = s->ruling.epoch == execution->epoch ? s->ruling.loss_ms : 0;
 }
 
 void array_remove(void *array, size_t element_size, uint32_t *count, uint32_t index) {

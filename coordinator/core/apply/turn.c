@@ -29,6 +29,13 @@ enum core_error apply_ruling(struct apply *a) {
     if (!state_has(state, FEATURE_RULE_ROWS) && names_a_row(&c->ruling)) {
         return CORE_NOT_SUPPORTED;
     }
+    if (!state_has(state, FEATURE_URL_EVIDENCE) && c->ruling.url_works) {
+        return CORE_NOT_SUPPORTED;
+    }
+    if (!state_has(state, FEATURE_OLD_PRIMARIES) &&
+        (c->ruling.has_old_primary || c->ruling.loss_ms != 0)) {
+        return CORE_NOT_SUPPORTED;
+    }
     if (c->service >= state->spec.service_count) {
         return CORE_NO_SERVICE;
     }

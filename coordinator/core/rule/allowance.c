@@ -58,12 +58,13 @@ static bool may_promote(const struct situation *is) {
 
 /* --- a move out of a region that answers --- */
 
-/* Whether an automatic move out of a region with errors leads to a cold standby that may be no
- * better. A standby that has just been scaled up from zero has had too few probes to be rated as
- * sick, so its error rate must be far below that of the users' region. */
+/* Whether an automatic move out of a region with errors, or with a working `public_url`, leads to a
+ * cold standby that may be no better. A standby that has just been scaled up from zero has had too
+ * few probes to be rated as sick, so its error rate must be far below that of the users' region. */
 static bool may_be_as_sick(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
-    if (is->move.mover != MOVER_NOCTUA || !is->regions[r].is_cold || !is->had_errors) {
+    bool may_serve_most = is->had_errors || is->url_works;
+    if (is->move.mover != MOVER_NOCTUA || !is->regions[r].is_cold || !may_serve_most) {
         return false;
     }
     uint32_t factor = is_starting(j, r) ? NEWLY_BETTER_FACTOR : ERRORS_BETTER_FACTOR;

@@ -10,7 +10,8 @@
  * time (find_serving in notes.c). Each row of rows.def has a mask of those to which it applies. */
 enum serving {
     /* The region isn't lost. It may still have errors, may have been down for less than `confirm`,
-     * or may be down because of Noctua's own steps. */
+     * may be down because of Noctua's own steps, or may fail its checks while its `public_url`
+     * works. */
     ANSWERS = 1,
     /* The MongoDB primary has left the region and can't return. But the region passes all its
      * checks, and needs neither a lease nor a runbook to serve with a primary elsewhere. */
@@ -55,6 +56,7 @@ struct notes {
     bool is_lost;
     uint64_t trial_ms, certain_ms, retry_ms;
     bool has_come_back;
+    uint64_t loss_ms;
     struct region_notes regions[REGION_MAX];
 };
 

@@ -10,6 +10,7 @@
 /* A region that fails many probes may be voted down by chance while it still serves users. If it
  * counts as dead for this long, the rule takes its death as certain. */
 #define CHANCE_MS UINT64_C(30000)
+#define LOSS_MARGIN_MS 1000 /* see find_loss_ms */
 
 /* Whether no ruling has judged the open move yet. */
 static bool is_new_move(const struct situation *is) {
@@ -46,7 +47,12 @@ static bool may_be_stopped(const struct situation *is, uint32_t r) {
     uint64_t excused_ms = is->last->regions[r].excused_ms;
     bool is_cutting_over = is->last->allowance != ALLOW_PREPARING || is->move.is_runbook_active;
     bool is_being_left = is_deprived(is, r) && is_leaving(is) && is_cutting_over;
-    if (is_being_left && !is_voted_down(is, r)) {
+    bool answers = !is_voted_down(is, r) || (is->url_works && !is->last->is_lost);
+    if (is_being_left && answers) {
+        return true;
+    }
+    /* A promotion may take many minutes, and checks that query the database fail meanwhile. */
+    if (is_destination(is, r) && is->move.is_runbook_active && is->regions[r].is_changing) {
         return true;
     }
     /* A runbook may restart a region's application, but it is blamed for an outage only if the
@@ -103,13 +109,19 @@ static bool is_recovery_unproven(const struct situation *is) {
 
 /* Returns whether the users' region is *lost*. It is lost if it is dead and Noctua's own steps
  * don't explain that, or if the primary has left it and no database there can be promoted again. A
- * region that was lost stays lost for as long as it is voted down. */
+ * region that was lost stays lost for as long as it is voted down.
+ *
+ * A working `public_url` outweighs the votes, because it shows that users may have something to
+ * lose. That isn't so in a lost region whose lease or database a move has taken already. */
 static bool find_lost(const struct situation *is, const struct notes *notes) {
     bool was_lost = is->last->is_lost && is->last->users == is->users;
     if (is->cannot_return || (was_lost && is_recovery_unproven(is))) {
         return true;
     }
     if (!is_voted_down(is, is->users) || is_excused(notes, is->users)) {
+        return false;
+    }
+    if (is->url_works && !(was_lost && is->is_deprived)) {
         return false;
     }
     return is->regions[is->users].standing == STANDING_DEAD || is->is_confirmed_dead || was_lost;
@@ -277,6 +289,31 @@ static void note_doubt(const struct situation *is, uint32_t r, struct region_not
     notes->doubted_ms = until_ms > is->now_ms ? until_ms : 0;
 }
 
+/* --- What the move may lose --- */
+
+/* Returns the new value of `loss_ms`. A lease has stopped the writers when the runbook begins.
+ * Without a lease, the loss may grow for as long as the old primary is left, and after the runbook
+ * no lag measures it any more. */
+static uint64_t find_loss_ms(const struct situation *is) {
+    const struct move_facts *move = &is->move;
+    uint64_t noted_ms = is_new_move(is) ? 0 : is->last->loss_ms;
+    if (!move->has_run) {
+        return noted_ms;
+    }
+    if (move->keeps_other_primary && !is->has_lease) {
+        return RULING_LOSS_UNKNOWN;
+    }
+    if (noted_ms == 0) {
+        return move->loss_ms == 0 ? 1 : move->loss_ms;
+    }
+    if (!move->has_other_primary || is->has_lease || move->loss_ms <= noted_ms) {
+        return noted_ms;
+    }
+    /* The margin keeps a growing loss from causing a new ruling in every round. */
+    uint64_t ms = move->loss_ms + LOSS_MARGIN_MS;
+    return ms < RULING_LOSS_UNKNOWN ? ms : RULING_LOSS_UNKNOWN;
+}
+
 /* --- All notes, each after those that it depends on --- */
 
 void notes_update(const struct situation *is, struct notes *ret) {
@@ -300,4 +337,5 @@ void notes_update(const struct situation *is, struct notes *ret) {
     ret->trial_ms = find_trial_ms(is);
     ret->certain_ms = find_certain_ms(is, ret);
     note_backoff(is, ret);
+    ret->loss_ms = find_loss_ms(is);
 }

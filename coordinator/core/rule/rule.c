@@ -37,6 +37,8 @@ static void judge_move(const struct situation *is, const struct notes *notes,
     ruling->users = is->users;
     ruling->is_lost = notes->is_lost;
     ruling->waived = j.waived;
+    ruling->has_old_primary = is->has_old_primary;
+    ruling->loss_ms = notes->loss_ms;
     ruling->to = choice.to;
     ruling->allowance = permit.allowance;
     ruling->reason = permit.reason;
@@ -74,7 +76,7 @@ static uint32_t choose_for_failover(const struct situation *is, const struct not
     struct situation without_move = *is;
     without_move.move = (struct move_facts){.mover = MOVER_NONE};
     struct notes assumed = *notes;
-    if (!is->is_suspected_of_errors) {
+    if (!is->is_suspected_of_errors && !is->url_works) {
         assumed.is_lost = true;
     }
     const struct judging j = {
@@ -100,6 +102,7 @@ void rule_judge(const struct situation *situation, struct ruling *ret) {
     struct notes notes;
     notes_update(situation, &notes);
     *ret = (struct ruling){.time_ms = situation->now_ms,
+                           .url_works = situation->url_works,
                            .trial_ms = notes.trial_ms,
                            .certain_ms = notes.certain_ms,
                            .retry_ms = notes.retry_ms,
@@ -127,6 +130,13 @@ uint32_t rule_choose(const struct situation *situation, enum reason lacks[REGION
 }
 
 void rule_fit_to_level(const struct state *state, struct ruling *ruling) {
+    if (!state_has(state, FEATURE_URL_EVIDENCE)) {
+        ruling->url_works = false;
+    }
+    if (!state_has(state, FEATURE_OLD_PRIMARIES)) {
+        ruling->has_old_primary = false;
+        ruling->loss_ms = 0;
+    }
     if (state_has(state, FEATURE_RULE_ROWS)) {
         return;
     }

@@ -5,6 +5,7 @@
 
 #include "apply/apply.h"
 #include "base/text.h"
+#include "core/before_switch.h"
 #include "core/capacity.h"
 #include "core/clocks.h"
 #include "core/errors.h"
@@ -81,7 +82,7 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
     }
     bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
                      s->ruling.suspect_index != 0 || s->ruling.retry_ms != 0 ||
-                     s->ruling.has_come_back || s->ruling.certain_ms != 0;
+                     s->ruling.has_come_back || s->ruling.certain_ms != 0 || s->ruling.url_works;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const struct region_notes *notes = &s->ruling.regions[r];
         has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||
@@ -254,6 +255,37 @@ static bool has_unsent_raise(const struct execution *execution) {
     return has;
 }
 
+static bool has_role(const struct reading *r, uint32_t region, enum database_role role) {
+    bool has = false;
+    for (uint32_t d = 0; d < r->databases.count; d++) {
+        has = has || r->databases.each[d].regions[region].role == role;
+    }
+    return has;
+}
+
+/* Returns the fact `url_works`. The region's own nodes don't count, because they may reach an
+ * address that no user can reach. While a report is missing, as just after an election, the last
+ * ruling's finding stands. */
+static bool does_url_work(const struct reading *r, uint32_t region) {
+    if (standing_is_alive(standing_by_votes(r->state, r->service, region)) ||
+        has_role(r, region, DATABASE_UNKNOWN)) {
+        return false;
+    }
+    for (uint32_t n = 0; n < r->state->node_count; n++) {
+        const struct node *node = &r->state->nodes[n];
+        if (node->expired || text_equal(node->region, region_name(r->state, region))) {
+            continue;
+        }
+        uint64_t late_ms;
+        const struct report *report = policy_current_report(r->state, r->input, n, &late_ms);
+        if (report == NULL ? r->s->ruling.url_works
+                           : report->opinions[r->service][region].url_works) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static struct region_facts read_region(const struct reading *r, const struct situation *is,
                                        uint32_t region) {
     const struct service_readings *readings = &r->input->readings[r->service];
@@ -285,6 +317,7 @@ static struct region_facts read_region(const struct reading *r, const struct sit
         .was_lowered = execution->kind == EXECUTION_STANDBY && execution->to == region,
         .was_not_raised = execution->to == region && has_unsent_raise(execution),
         .is_far_behind = is_far_behind(r, region, is->move.skipped_gates),
+        .is_changing = has_role(r, region, DATABASE_CHANGING),
         /* The probes of a cold standby fail until it has started, so those failures don't count
          * towards its error rate. */
         .errors_percent =
@@ -376,6 +409,29 @@ static bool skips_some_check(const struct reading *r, uint32_t region) {
         skips = skips || (spec_check_vouches(check) && check->standby == STANDBY_SKIP);
     }
     return skips && !capacity_rests_cold(r->state, r->service, region);
+}
+
+/* Fills in what the databases' readings say about the move's runbook `before_switch`. */
+static void read_promotion(const struct reading *r, struct situation *is) {
+    const struct step *runbook = execution_find_step(&r->s->execution, STEP_BEFORE_SWITCH);
+    struct move_facts *move = &is->move;
+    if (runbook == NULL || runbook->attempts == 0 || r->spec->database_count == 0 ||
+        !r->databases.is_read) {
+        return;
+    }
+    uint64_t loss_ms = service_databases_loss_ms(&r->databases, move->to);
+    uint32_t others = ~region_bit(move->to);
+    move->has_run = true;
+    move->loss_ms = loss_ms < RULING_LOSS_UNKNOWN ? loss_ms : RULING_LOSS_UNKNOWN;
+    move->has_other_primary = (service_databases_primaries(&r->databases, 0) & others) != 0;
+    if (move->asks || step_is_ended(runbook->phase)) {
+        uint64_t index = before_switch_end_index(r->state, r->service);
+        uint32_t kept = service_databases_primaries(&r->databases, index) & others;
+        move->keeps_other_primary = kept != 0;
+        move->has_left_primaries =
+            service_databases_stay_in(&r->databases, is->users, move->to, index);
+        is->has_old_primary = (kept & region_bit(is->users)) != 0;
+    }
 }
 
 static void read_move(const struct reading *r, struct situation *is) {
@@ -475,7 +531,8 @@ static void read_spec(const struct reading *r, struct situation *is) {
     is->confirm_ms = spec->policy.confirm_ms;
     is->notice_ms = pace_fall_ms(spec) + REPORT_INTERVAL_MS;
     is->promotes = spec_has_promotion(spec);
-    is->has_parts = is->promotes || spec->policy.lease_ms > 0;
+    is->has_lease = spec->policy.lease_ms > 0;
+    is->has_parts = is->promotes || is->has_lease;
     is->works_from_afar = spec->policy.lease_ms == 0 && spec->before_switch[0] == '\0';
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         uint64_t within_ms = spec->capacity[c].ready_within_ms;
@@ -519,12 +576,17 @@ static void read_situation(const struct state *state, const struct policy_input 
     if (has_move) {
         read_dns_steps(&r, ret);
         read_move(&r, ret);
+        read_promotion(&r, ret);
     }
+    ret->url_works = does_url_work(&r, ret->users);
     ret->is_set_behind = is_set_behind(&r, ret->move.skipped_gates);
     ret->cannot_sign = input->readings[service].cannot_sign &&
                        (ret->move.skipped_gates & GATE_BIT(GATE_TARGET_READY)) == 0;
     for (uint32_t i = 0; i < ret->order_count; i++) {
         ret->regions[ret->order[i]] = read_region(&r, ret, ret->order[i]);
+    }
+    if (ret->url_works) {
+        ret->regions[ret->users].errors_percent = 0; /* a wrong check says nothing about errors */
     }
 }
 

@@ -2,6 +2,8 @@
  * region. rows.h describes how the function is called. */
 #include "explain/databases.h"
 
+#include "core/move.h"
+#include "explain/decision.h"
 #include "explain/target_advice.h"
 #include "rows.h"
 
@@ -29,18 +31,26 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
                               uint32_t primaries, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_database *spec = &facts->state->spec.services[service].databases[database];
-    bool is_moving = execution_is_moving(&s->execution) && execution_kind_moves(s->execution.kind);
-    uint32_t wanted = is_moving ? s->execution.to : s->active;
+    uint32_t wanted = decision_primary_to_keep(facts->state, service);
     uint32_t others = primaries & ~(UINT32_C(1) << wanted);
     /* Wait for a second round of readings, since those of one round aren't simultaneous. */
     concern->page_after_ms = (uint32_t)(2 * spec->interval_ms + spec->timeout_ms);
     concern->needs_action = true;
+    concern->news = wanted; /* an open page is sent again if it must name another primary */
+    bool is_moving = execution_is_moving(&s->execution) && execution_kind_moves(s->execution.kind);
+    const char *why = is_moving && wanted == s->execution.to ? "where the service is moving"
+                      : is_moving || wanted != s->active     ? "where the users are"
+                                                             : "where the service is active";
     concern_say(concern->text,
                 "%s has a second primary in %s. Keep the one in %s, %s. Stop the other's writes, "
                 "and save what only it has before you make it follow",
                 spec->name, region_name(facts->state, (uint32_t)__builtin_ctz(others)),
-                region_name(facts->state, wanted),
-                is_moving ? "where the service is moving" : "where the service is active");
+                region_name(facts->state, wanted), why);
+    struct decision decision;
+    if (move_has_way_back(s) && decision_find(facts, service, &decision)) {
+        concern_say(concern->text, ". A failover brings the service back");
+        concern_advise(concern, decision.command);
+    }
 }
 
 /* Only checks start a failover, so a person must decide about a database that has died alone. The

@@ -17,6 +17,7 @@
 #include "explain/concerns.h"
 #include "explain/countdown.h"
 #include "explain/course.h"
+#include "explain/decision.h"
 #include "explain/group.h"
 #include "explain/held_move.h"
 #include "explain/set_choices.h"
@@ -162,6 +163,15 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
         concern_say(why, "; a failed cut-over counts for an hour, or until %s is certainly dead",
                     region_name(facts->state, outage->region));
     }
+    const char *purpose = moves              ? "To move it"
+                          : outage->is_alone ? "The silent nodes"
+                                             : "The choices";
+    struct decision decision;
+    if (!outage->is_alone && decision_find(facts, outage->service, &decision)) {
+        concern_say(why, "; %s", decision.why);
+        concern_advise(concern, decision.command);
+        purpose = decision.opening;
+    }
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
     static const char *const until[] = {"", " now, but can at any moment", " yet",
                                         " until more regions vote", ""};
@@ -171,10 +181,7 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
         (concern->outlook == OUTLOOK_STAYS || concern->outlook == OUTLOOK_AFTER_VOTES);
     concern_say(concern->sentence, ". %s does not move by itself%s: ", name,
                 until[concern->outlook]);
-    concern_end_sentence(concern, why,
-                         moves              ? "To move it"
-                         : outage->is_alone ? "The silent nodes"
-                                            : "The choices");
+    concern_end_sentence(concern, why, purpose);
 }
 
 /* Describes what happens next in an outage whose failover nothing blocks. Says when Noctua will ask

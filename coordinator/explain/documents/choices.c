@@ -11,6 +11,7 @@
 #include "explain/concerns.h"
 #include "explain/course.h"
 #include "explain/ending.h"
+#include "explain/decision.h"
 #include "explain/group.h"
 #include "explain/operation.h"
 #include "explain/replica_set.h"
@@ -62,6 +63,11 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     struct course course;
     bool is_move = course_judge(story->facts, story->service, &course);
     bool is_down = is_move && course.reason == REASON_DOWN; /* no released step would help */
+    struct decision decision;
+    bool has_decision = decision_find(story->facts, story->service, &decision);
+    if (has_decision && decision.kind == DECISION_WAY_BACK) {
+        document_offer(choices, decision.purpose, decision.command);
+    }
     if (is_move && course.wait >= COURSE_GATE) {
         offer_turn(story, &course, choices);
     }
@@ -78,7 +84,7 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     bool awaits_set = waiting->step < execution->step_count &&
                       step_kinds[execution->steps[waiting->step].kind].target == TARGET_SET;
     bool is_stranded =
-        is_move && move_is_persons_failover(execution) &&
+        is_move && !has_decision && move_is_persons_failover(execution) &&
         (is_down || ((course.has_switched || awaits_set) &&
                      move_users_region(&state->services[story->service]) == execution->from &&
                      waiting->for_ms >= STEP_LATE_MS)) &&
@@ -92,6 +98,9 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     }
     if (!is_paused) {
         document_offer(choices, "wait", ADVICE(watch, name));
+    }
+    if (has_decision && decision.kind != DECISION_WAY_BACK) {
+        document_offer(choices, decision.purpose, decision.command);
     }
     const struct run *run = is_paused ? NULL : state_find_before_switch(state, story->service);
     if (run != NULL && execution->is_ruled && execution->kind == EXECUTION_SWITCHOVER &&
@@ -253,7 +262,7 @@ static bool is_worth_waiting(const struct story *story) {
     bool is_held = s->suspect.rejected || state->halted || (veto != NULL && veto->until_ms == 0) ||
                    (pause != NULL && pause->until_ms == 0);
     return !is_held && state->spec.services[story->service].mode != MODE_OBSERVE &&
-           story->outage.stage != OUTAGE_ASKS;
+           story->outage.stage != OUTAGE_ASKS && !decision_is_needed(story->facts, story->service);
 }
 
 /* Adds to `choices` what a person can do while the confirm window is open: wait, veto the move, end
@@ -386,7 +395,11 @@ json_t *story_choices(const struct story *story) {
     if (outage_say_doubt(story->facts, story->service, doubt)) {
         document_append(choices, document_text(doubt));
     }
-    if (story->asked == NULL && story->is_down && story->outage.of_errors) {
+    struct decision decision;
+    if (story->asked == NULL && decision_find(story->facts, story->service, &decision)) {
+        document_append(choices, document_text(decision.why));
+        document_offer(choices, decision.purpose, decision.command);
+    } else if (story->asked == NULL && story->is_down && story->outage.of_errors) {
         offer_switchovers(story, choices);
     } else {
         offer_failovers(story, choices);

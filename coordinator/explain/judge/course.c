@@ -17,6 +17,7 @@
 #include "core/steady.h"
 #include "explain/checks.h"
 #include "explain/concern.h"
+#include "explain/decision.h"
 #include "explain/group.h"
 #include "explain/words.h"
 
@@ -114,9 +115,10 @@ void course_say_users(const struct state *state, uint32_t service, char text[CON
     enum standing standing = standing_of(state, service, users);
     bool is_down = !standing_is_alive(standing) || steady_is_voted_down(state, service, users);
     concern_say(text, "Users are in %s, which %s", region_name(state, users),
-                is_down                     ? "is down"
-                : standing == STANDING_SICK ? "has errors"
-                                            : "is up");
+                is_down && s->ruling.url_works ? "fails its checks"
+                : is_down                      ? "is down"
+                : standing == STANDING_SICK    ? "has errors"
+                                               : "is up");
     if (holder == users) {
         concern_say(text, " and has the lease");
     } else if (holder != NONE_INDEX) {
@@ -582,6 +584,20 @@ static void describe_wait(const struct course_context *context) {
     }
 }
 
+/* Adds a decision that is up to a person, unless the move already waits for another answer. */
+static void describe_decision(const struct course_context *context) {
+    struct course *course = context->course;
+    struct decision decision;
+    if (!decision_find(context->facts, context->service, &decision)) {
+        return;
+    }
+    bool awaits_answer = course->wait == COURSE_PAUSE || course->wait >= COURSE_GATE;
+    if (decision.kind == DECISION_WAY_BACK || !awaits_answer) {
+        concern_say(course->why, "; %s", decision.why);
+        advise_command(course, decision.opening, decision.command);
+    }
+}
+
 bool course_judge(const struct facts *facts, uint32_t service, struct course *ret) {
     assert(service < facts->state->spec.service_count);
     const struct state *state = facts->state;
@@ -610,6 +626,7 @@ bool course_judge(const struct facts *facts, uint32_t service, struct course *re
     ret->turn_from = ret->turn_to == move_users_region(s) ? s->execution.to : move_users_region(s);
     ret->reason = context.reason = find_reason(&context);
     describe_wait(&context);
+    describe_decision(&context);
     if (facts_is_cut_off(facts)) {
         advise_command(ret, "The silent nodes", ADVICE(nodes));
     }

@@ -100,13 +100,18 @@ bool databases_may_lose(enum execution_kind kind, const struct gate_reading gate
         !gate_applies(GATE_DATABASE_TARGET, &gates[GATE_DATABASE_TARGET])) {
         return false;
     }
-    /* The primary may have taken writes since the lag was measured. */
-    *ret_ms = lag->value == UINT64_MAX ? UINT64_MAX : lag->value + lag->age_ms;
+    *ret_ms = database_loss_ms(lag);
     return true;
 }
 
 bool databases_may_have_lost(const struct move *move, uint64_t *ret_ms) {
     bool has_effect = move->result == RESULT_DONE || move->result == RESULT_RELEASED ||
                       move->result == RESULT_HALF_MOVED;
-    return has_effect && databases_may_lose(move->kind, move->gates, ret_ms);
+    if (!has_effect || !databases_may_lose(move->kind, move->gates, ret_ms)) {
+        return false;
+    }
+    if (move->ruled_loss_ms > *ret_ms) {
+        *ret_ms = move->ruled_loss_ms == RULING_LOSS_UNKNOWN ? UINT64_MAX : move->ruled_loss_ms;
+    }
+    return true;
 }

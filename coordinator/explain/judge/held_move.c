@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "core/move.h"
 #include "explain/course.h"
+#include "explain/decision.h"
 #include "explain/group.h"
 #include "explain/outage.h"
 #include "explain/preview.h"
@@ -85,7 +86,7 @@ static bool find_failover(const struct facts *facts, const struct outage *outage
     bool is_allowed = state->spec.services[service].mode == MODE_AUTO ||
                       (state->spec.services[service].mode == MODE_ADVISE && suspect->approved);
     if (!is_allowed || suspect->rejected || state->halted ||
-        held_move_have_standbys_failed(state, service) ||
+        held_move_have_standbys_failed(state, service) || decision_is_needed(facts, service) ||
         !(suspect->open || votes_verdict(&outage->votes) == OPINION_DOWN)) {
         return false;
     }

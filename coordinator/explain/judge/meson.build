@@ -7,6 +7,7 @@ explain_judge_sources = files(
   'countdown.c',
   'course.c',
   'databases.c',
+  'decision.c',
   'dns.c',
   'ending.c',
   'group.c',

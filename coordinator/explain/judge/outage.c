@@ -507,28 +507,39 @@ bool outage_standby_is_silent(const struct facts *facts, uint32_t service, uint3
 }
 
 /* Returns whether a person's move would pass, and lists the gates that it would have to skip. The
- * suggested command may skip only the gates `vetoed` and `paused`, which stand for people's earlier
- * decisions. Every other gate protects users or data. */
+ * suggested command may skip the gates `vetoed` and `paused`, which stand for people's earlier
+ * decisions. Every other gate protects users or data, and may be skipped only if it is in `risks`.
+ */
 static bool would_pass(const struct facts *facts, uint32_t service, enum execution_kind kind,
-                       uint32_t to, char skips[GATE_TEXT_SIZE]) {
-    const uint32_t harmless = GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED);
+                       uint32_t to, uint32_t risks, char skips[GATE_TEXT_SIZE]) {
+    const uint32_t skippable = GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED) | risks;
     struct move_preview move;
     if (outage_standby_is_silent(facts, service, to) ||
         preview_move(facts, service, kind, to, 0, &move) != CORE_OK ||
-        (move.failing & ~harmless) != 0) {
+        (move.failing & ~skippable) != 0) {
         return false;
     }
     (void)document_gate_list(move.failing, skips, GATE_TEXT_SIZE);
     return true;
 }
 
-bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
+static bool find_failover(const struct facts *facts, uint32_t service, uint32_t to, uint32_t risks,
                           char command[CONCERN_TEXT_SIZE]) {
     char skips[GATE_TEXT_SIZE];
-    return would_pass(facts, service, EXECUTION_FAILOVER, to, skips) &&
+    return would_pass(facts, service, EXECUTION_FAILOVER, to, risks, skips) &&
            text_copy(command, CONCERN_TEXT_SIZE,
                      ADVICE(failover, facts->state->services[service].name,
                             region_name(facts->state, to), "", skips));
+}
+
+bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
+                          char command[CONCERN_TEXT_SIZE]) {
+    return find_failover(facts, service, to, 0, command);
+}
+
+bool outage_find_lossy_failover(const struct facts *facts, uint32_t service, uint32_t to,
+                                char command[CONCERN_TEXT_SIZE]) {
+    return find_failover(facts, service, to, GATE_BIT(GATE_REPLICATION_LAG), command);
 }
 
 bool outage_find_switchover(const struct facts *facts, uint32_t service, uint32_t to,
@@ -536,7 +547,7 @@ bool outage_find_switchover(const struct facts *facts, uint32_t service, uint32_
     const char *name = facts->state->services[service].name;
     const char *region = region_name(facts->state, to);
     char skips[GATE_TEXT_SIZE];
-    return would_pass(facts, service, EXECUTION_SWITCHOVER, to, skips) &&
+    return would_pass(facts, service, EXECUTION_SWITCHOVER, to, 0, skips) &&
            dns_can_follow(facts, service, to) &&
            text_copy(command, CONCERN_TEXT_SIZE,
                      skips[0] == '\0' ? ADVICE(switchover, name, region)

@@ -65,6 +65,18 @@ static void add_limits(struct ready *ready, const struct spec_database *database
     }
 }
 
+static void add_sharer(struct ready *ready, uint32_t database) {
+    const struct spec *spec = &ready->facts->state->spec;
+    uint32_t other = spec_find_database_sharer(spec, ready->service, database);
+    if (other != NONE_INDEX) {
+        ready_warn(ready, "shared database", "one service",
+                   "%s promotes %s too, so its move would take the database from this service. "
+                   "Make them one service, with the checks and records of both",
+                   spec->services[other].name,
+                   spec->services[ready->service].databases[database].name);
+    }
+}
+
 void ready_add_databases(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     for (uint32_t d = 0; d < spec->database_count; d++) {
@@ -73,6 +85,7 @@ void ready_add_databases(struct ready *ready) {
         add_destination(ready, d, &view);
         add_readers(ready, d, &view);
         add_limits(ready, &spec->databases[d]);
+        add_sharer(ready, d);
     }
     if (spec->database_count > 0 && spec->policy.lease_ms == 0) {
         ready_warn(ready, "lease", "a lease",

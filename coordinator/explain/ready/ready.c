@@ -156,6 +156,13 @@ static void add_rto(struct ready *ready) {
     promise_say(&promise, text);
     ready_add(ready, "rto", document_text(text), DURATION_OF(rto_ms),
               ready_warn_unless(promise.sum_ms <= rto_ms));
+    uint64_t cooldown_ms = ready->facts->state->spec.services[ready->service].policy.cooldown_ms;
+    if (cooldown_ms > rto_ms) {
+        ready_warn(ready, "rto after a failover", DURATION_OF(rto_ms),
+                   "if the new region fails too, `cooldown` keeps its users there for up to %s. "
+                   "Shorten `cooldown`",
+                   DURATION_OF(cooldown_ms));
+    }
 }
 
 static void add_receivers(struct ready *ready) {

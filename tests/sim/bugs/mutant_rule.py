@@ -6,7 +6,7 @@ from pathlib import Path
 from mutant import CORE, SERVES_LESS, Mutant
 
 FAULTS = ["worse-than-nothing", "stranded", "sent-to-worse", "needless-pause", "repeated-pauses", "long-pause",
-          "restless", "two-stores", SERVES_LESS]
+          "restless", "two-stores", "needless-loss", "hidden-loss", SERVES_LESS]
 ROWS = (Path(__file__).resolve().parents[3] / CORE / "rule/rows.def").read_text()
 
 
@@ -61,6 +61,11 @@ RULE_MUTANTS = {
         "an undo to a lost region is never turned round",
         without("undo_to_lost_region"),
         features="steer-config,lease,errors",
+    ),
+    "new-writes-ignored": clause(
+        "a move goes on although the users write at home again",
+        without("new_writes"),
+        features="databases,warm",
     ),
     # 2. Candidates are ranked.
     "starting-region-deprived": clause(
@@ -241,6 +246,16 @@ RULE_MUTANTS = {
         edit("notes.c", "if (is->cannot_return || (was_lost", "if ((was_lost"),
         features="steer-config,lease,errors",
     ),
+    "url-ignored": clause(
+        "a region whose check is wrong loses its parts, although its public URL works",
+        edit("notes.c", "if (is->url_works && !(was_lost", "if (false && !(was_lost"),
+        features="public-url,lease,capacity",
+    ),
+    "loss-of-the-decision": clause(
+        "the history shows the loss that the decision expected, although the old primary took writes for longer",
+        edit("notes.c", "ret->loss_ms = find_loss_ms(is);", "(void)find_loss_ms(is);"),
+        features="databases",
+    ),
     # 4. Without a reason or a destination, the answer is the users' region.
     "undo-to-silent-region": clause(
         "parts are brought back to a region whose nodes are silent",
@@ -279,6 +294,11 @@ RULE_MUTANTS = {
         in_situation("#define PROMOTION_TRIES 3", "#define PROMOTION_TRIES 300"),
         features="databases",
     ),
+    "asks-in-vain": clause(
+        "a switchover whose runbook has promoted nothing waits for a person, without the lease",
+        without("runbook_promoted_nothing"),
+        features="databases,lease",
+    ),
     "asks-for-ever": clause(
         "a switchover's failed runbook waits for a person although the users' region is down",
         in_row("runbook_asks", r"!is_voted_down\(is, is->users\)", "true"),
@@ -288,6 +308,11 @@ RULE_MUTANTS = {
         "a restart by the runbook counts as an outage of the destination",
         edit("notes.c", "is_destination(is, r) && is->move.is_runbook_active", "false"),
     ),
+    "slow-promotion-counts": clause(
+        "a destination counts as dead while its database is being promoted",
+        edit("notes.c", "is->regions[r].is_changing", "false"),
+        features="slow-promotion",
+    ),
     "deprivation-counts": clause(
         "an outage that the cut-over causes counts against the users' region",
         edit("notes.c", "return r == is->users && is->is_deprived;", "return false;"),
@@ -295,8 +320,7 @@ RULE_MUTANTS = {
     ),
     "recovery-not-excused": clause(
         "a region that has recovered counts as dead again when the runbook stops it",
-        edit("notes.c", "is_being_left && !is_voted_down(is, r)",
-             "is_being_left && standing_is_settled(is->regions[r].standing)"),
+        edit("notes.c", "answers = !is_voted_down(is, r)", "answers = standing_is_settled(is->regions[r].standing)"),
         features="third-region,runbooks",
     ),
     "undo-outlasts-excuse": clause(

@@ -80,7 +80,9 @@ static void judge_end_of_outage(struct sim *sim, const struct state *state, uint
         sim_broken(sim, NOT_EARLY, "%s: %s has been down for %.0f s", ended->service, ended->active,
                    (double)down_us / 1e6);
     }
-    for (uint32_t z = 0; z < sim->zone_count; z++) {
+    /* A request for `public_url` speaks only for the users of its record, in the first zone. */
+    uint32_t zone_count = ended->proof == OUTAGE_PROOF_REQUEST ? 1 : sim->zone_count;
+    for (uint32_t z = 0; z < zone_count; z++) {
         if (ended->proof > OUTAGE_PROOF_LACKING) {
             judge_verified_zone(sim, s, z, ended);
         } else if (kept->zones[z].is_left_behind && !spec_has_latch(&state->spec.services[s])) {
@@ -152,6 +154,9 @@ void judge_ledger_look(struct sim *sim, const struct state *state, uint32_t s) {
                      (is_answered || can_see_records(sim, state, s));
     for (uint32_t z = 0; z < sim->zone_count; z++) {
         is_served = is_served && kept->zones[z].last_us == sim->now_us;
+    }
+    if (is_served && world_with(sim, WITH_PUBLIC_URL)) {
+        is_served = night_url_failing_percent(sim, kept->active) == 0;
     }
     kept->served_us = is_served ? first_of(sim, kept->served_us) : 0;
     uint64_t served_us = smaller(sim->now_us - kept->served_us, truth_observed_us(sim, NONE_INDEX));

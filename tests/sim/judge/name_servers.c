@@ -27,9 +27,12 @@ enum name_servers name_servers_of(const struct sim *sim) {
     uint64_t draw = options->staging == STAGING_STUCK_RECORDS ? options->seed % 3
                     : is_ordinary                             ? options->seed % 8
                                                               : 0;
-    return draw == 1 || draw == 4 ? NAME_SERVERS_ANSWER
-           : draw == 2            ? NAME_SERVERS_SILENT
-                                  : NAME_SERVERS_UNASKED;
+    if (draw == 2) {
+        return NAME_SERVERS_SILENT;
+    }
+    /* The leader asks for the address of `public_url`. */
+    bool answer = draw == 1 || draw == 4 || world_with(sim, WITH_PUBLIC_URL);
+    return answer ? NAME_SERVERS_ANSWER : NAME_SERVERS_UNASKED;
 }
 
 static void on_reply_due(void *context) {

@@ -39,7 +39,7 @@ static void draw_settings(struct sim *sim) {
     sim->interval_ms = 1000;
     sim->confirm_ms = confirms_ms[chance_below(&sim->night.chance, ARRAY_LENGTH(confirms_ms))];
     sim->lease_ms = world_with(sim, WITH_LEASE) ? 5000 : 0;
-    sim->cooldown_ms = 1800000;
+    sim->cooldown_ms = sim->options.cooldown_s != 0 ? sim->options.cooldown_s * 1000 : 1800000;
     sim->max_moves = 2;
     sim->errors_percent = world_with(sim, WITH_ERRORS) ? ERRORS_PERCENT : 0;
     sim->errors_window_ms = NIGHT_ERRORS_WINDOW_S * UINT64_C(1000);
@@ -77,6 +77,13 @@ void night_fill_spec(const struct sim *sim, struct spec_service *service) {
     service->policy.switchover_needs_dns = true;
     if (world_with(sim, WITH_BEFORE_SWITCH)) {
         night_fill_runbook(sim, service);
+    }
+    if (world_with(sim, WITH_PUBLIC_URL)) {
+        struct spec_public_url *url = &service->public_url;
+        *url = (struct spec_public_url){.expect = {{200, 299}}, .expect_count = 1};
+        (void)TEXT_APPEND(url->url, "http://%s/", service->records[0].name);
+        (void)TEXT_COPY(url->host, service->records[0].name);
+        (void)TEXT_COPY(url->record, service->records[0].name);
     }
     if (sim->night.has_deep_check) {
         service->checks[NIGHT_DEEP_CHECK].standby = STANDBY_SKIP;
@@ -117,7 +124,21 @@ uint32_t night_failing_percent(const struct sim *sim, uint32_t region) {
     return 100 - (has_users ? night_health_percent(sim, region) : own_percent(sim, own));
 }
 
+/* A front page works as long as its region lives. Any other URL needs all that users need. */
+uint32_t night_url_failing_percent(struct sim *sim, uint32_t region) {
+    if (world_with(sim, WITH_FRONT_PAGE)) {
+        return 0;
+    }
+    bool has_begun = sim->night.users != 0;
+    bool lacks_something =
+        has_begun && truth_find_lack(sim, world_newest_state(sim), 0, region) != LACKS_NOTHING;
+    return lacks_something ? 100 : night_failing_percent(sim, region);
+}
+
 bool night_fails_check(struct sim *sim, uint32_t region, uint32_t check) {
+    if (check == 0 && sim->night.regions[region].has_wrong_check) {
+        return true;
+    }
     bool has_begun = sim->night.users != 0; /* before its adoption, the service has no lease */
     if (!sim->night.has_deep_check || check != NIGHT_DEEP_CHECK || !has_begun) {
         return false;

@@ -35,12 +35,14 @@ struct night_region {
     uint32_t up_s, down_s;    /* while it flaps */
     uint64_t since_us;
     bool has_quota, lags;
+    bool has_wrong_check;        /* its first check fails, however well it serves */
     enum night_step broken_step; /* fails in each run that leads here */
 
     /* What the runbook has done: */
     bool is_stopped;
     uint64_t starts_until_us;
-    bool has_failed_run; /* the last one that led here */
+    uint64_t changes_until_us; /* its watched database is being promoted slowly */
+    bool has_failed_run;       /* the last one that led here */
 };
 
 enum night_event_kind {
@@ -53,7 +55,10 @@ enum night_event_kind {
     NIGHT_BROKEN_STEP,
     NIGHT_SWITCHOVER,
     NIGHT_MAINTENANCE,
+    NIGHT_WRONG_CHECK,
 };
+
+enum night_wrong_check { CHECKS_RIGHT, CHECK_WRONG_AT_HOME, CHECK_WRONG_EVERYWHERE };
 
 struct night_event {
     enum night_event_kind kind;
@@ -115,7 +120,9 @@ void night_run(struct sim *sim);
 uint32_t night_health_percent(const struct sim *sim, uint32_t region);
 /* The share that its application really fails. */
 uint32_t night_failing_percent(const struct sim *sim, uint32_t region);
-/* Whether the check fails because the region lacks a part. */
+/* The share of the requests for `public_url` that fail in a region that hasn't died. */
+uint32_t night_url_failing_percent(struct sim *sim, uint32_t region);
+/* Whether the check fails because it is wrong, or because the region lacks a part. */
 bool night_fails_check(struct sim *sim, uint32_t region, uint32_t check);
 
 /* --- night_events.c --- */

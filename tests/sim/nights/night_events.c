@@ -67,6 +67,9 @@ static const struct row {
     {NIGHT_LAG, true, ELSEWHERE, WITH_DATABASES, {3, 0, 5}},
     {NIGHT_LAG, true, AT_HOME, WITH_DATABASES, {0, 0, 1}},
     {NIGHT_LAG, false, ELSEWHERE, WITH_DATABASES, {0, 0, 5}},
+    {NIGHT_WRONG_CHECK, CHECK_WRONG_AT_HOME, AT_HOME, WITH_PUBLIC_URL, {0, 25, 1}},
+    {NIGHT_WRONG_CHECK, CHECK_WRONG_EVERYWHERE, AT_HOME, WITH_PUBLIC_URL, {0, 12, 0}},
+    {NIGHT_WRONG_CHECK, CHECKS_RIGHT, AT_HOME, WITH_PUBLIC_URL, {0, 0, 20}},
 };
 
 static uint32_t draw_below(struct sim *sim, uint32_t bound) {
@@ -240,6 +243,16 @@ static void change_dependency(struct sim *sim, const struct night_event *event) 
     }
 }
 
+static void change_checks(struct sim *sim, enum night_wrong_check how) {
+    static const char *const words[] = {"right again", "wrong at home", "wrong everywhere"};
+    for (uint32_t r = 0; r < WORLD_SERVING_MAX; r++) {
+        sim->night.regions[r].has_wrong_check =
+            how == CHECK_WRONG_EVERYWHERE || (how == CHECK_WRONG_AT_HOME && r == NIGHT_HOME);
+    }
+    sim_say(sim, "night", "the health check is %s", words[how]);
+    sim->night.changes |= NIGHT_CHANGE_OF_ALL;
+}
+
 static void order_move(struct sim *sim, enum people_wish wish, uint32_t to) {
     sim_say(sim, "night", "somebody orders a %s to %s",
             wish == WISH_FAILOVER ? "failover" : "switchover", world_regions[to]);
@@ -281,6 +294,9 @@ void night_befall(struct sim *sim, const struct night_event *event) {
         break;
     case NIGHT_LATE:
         sim->night.late_us = (15 + event->variant % 45) * SIM_SECOND;
+        break;
+    case NIGHT_WRONG_CHECK:
+        change_checks(sim, (enum night_wrong_check)event->value);
         break;
     case NIGHT_SWITCHOVER:
     case NIGHT_MAINTENANCE:

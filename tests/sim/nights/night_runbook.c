@@ -21,8 +21,11 @@ enum night_step night_step_of(const char *command) {
 
 uint64_t night_step_us(const struct sim *sim, enum night_step step) {
     const struct sim_night *night = &sim->night;
+    /* A slow promotion outlasts the time for which Noctua excuses a restart. */
+    uint32_t promotion_s =
+        world_with(sim, WITH_SLOW_PROMOTION) ? 7 * (uint32_t)sim->confirm_ms / 1000 : 2;
     uint32_t seconds = step == NIGHT_COPY      ? (night->copies_old ? 6 : 1)
-                       : step == NIGHT_PROMOTE ? 2
+                       : step == NIGHT_PROMOTE ? promotion_s
                                                : night->restart_s + 1;
     return seconds * SIM_SECOND;
 }
@@ -68,6 +71,12 @@ void night_begin_program(struct sim *sim, const struct night_program *program) {
     night->run_to = program->to;
     if (program->step == NIGHT_PROMOTE) {
         fence_old_region(sim, program);
+    }
+    bool is_writable = (sim->stores[0].writable >> program->to & 1) != 0;
+    if (program->step == NIGHT_PROMOTE && world_with(sim, WITH_SLOW_PROMOTION) && !is_writable) {
+        /* The application can't use a database that is changing its role. */
+        to->changes_until_us = sim->now_us + night_step_us(sim, NIGHT_PROMOTE);
+        to->starts_until_us = to->changes_until_us;
     }
     if (program->step == NIGHT_START && judge_is_up(sim, program->to)) {
         to->is_stopped = false;

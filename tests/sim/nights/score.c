@@ -128,6 +128,9 @@ static void look_at_region(struct sim *sim, const struct state *state, uint32_t 
         .is_in_maintenance = state_override(state, OVERRIDE_MAINTENANCE, world_services[0],
                                             world_regions[r]) != NULL,
     };
+    ret->has_front_page = world_with(sim, WITH_FRONT_PAGE) && judge_is_up(sim, r);
+    ret->is_changing = sim->now_us < own->changes_until_us;
+    memcpy(ret->has_writes_us, sim->databases[0].has_us[r], sizeof ret->has_writes_us);
     if (!ret->is_deprived) {
         score.was_down[r] = was_down_lately(r);
     }
@@ -294,10 +297,11 @@ bool score_is_complete(struct sim *sim, bool is_moving) {
         changed_us == 0 ? score.count : (uint32_t)((sim->now_us - changed_us) / SCORE_SAMPLE_US);
     uint32_t still = score.count - score.moved < calm ? score.count - score.moved : calm;
     uint32_t needed = score.patience + STEADY_END;
+    needed += SAMPLES(sim->options.cooldown_s);
     needed += world_with(sim, WITH_LATCH) ? LATCH_DELAY : 0;
     needed +=
         sim->errors_percent == 0 && sim->night.heeds_errors ? SAMPLES(DEFAULT_ERRORS_S) / 2 : 0;
-    if (calm >= MOVES_TO_REST * needed) {
+    if (calm >= MOVES_TO_REST * needed || score.count == SCORE_SAMPLE_MAX) {
         return true;
     }
     return target_is_quiet(sim->target) &&

@@ -1,9 +1,11 @@
 /* The score of a night: the share of the users' requests that were served, beside the share that
  * home would have served without Noctua. It goes by the world's truth. From the log it takes only
- * the active region, which the endpoints show, people's orders, and maintenance.
+ * the active region, which the endpoints show, people's orders, maintenance, and the loss that
+ * the history shows.
  *
  *   score.c         the samples, and the table of a run
  *   score_faults.c  what went wrong for users
+ *   score_writes.c  which writes were lost
  *   score_limits.c  which limit of Noctua has forced that
  */
 #ifndef SIM_SCORE_H
@@ -22,7 +24,9 @@
     X(REPEATED_PAUSES, "repeated-pauses")                                                          \
     X(LONG_PAUSE, "long-pause")                                                                    \
     X(RESTLESS, "restless")                                                                        \
-    X(TWO_STORES, "two-stores")
+    X(TWO_STORES, "two-stores")                                                                    \
+    X(NEEDLESS_LOSS, "needless-loss")                                                              \
+    X(HIDDEN_LOSS, "hidden-loss")
 
 #define SCORE_LIMIT_TABLE(X)                                                                       \
     X(COOLDOWN, "cooldown")                                                                        \
@@ -34,7 +38,9 @@
     X(SLIGHTLY_BETTER, "slightly-better")                                                          \
     X(FRUITLESS, "two-fruitless")                                                                  \
     X(LATE_REQUEST, "late-request")                                                                \
-    X(MONGO, "replica-set")
+    X(MONGO, "replica-set")                                                                        \
+    X(WRONG_CHECK, "wrong-check")                                                                  \
+    X(FRONT_PAGE, "front-page")
 
 enum score_fault {
 #define X(name, word) FAULT_##name,

@@ -10,11 +10,8 @@
 #define PAGE_WITHIN SAMPLES(65)
 #define TWO_STORES_MAX SAMPLES(45)
 
-static void add_verdict(struct score *score, struct verdict verdict, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
-
 /* One of each fault and limit is enough. */
-static void add_verdict(struct score *score, struct verdict verdict, const char *format, ...) {
+void score_add_verdict(struct score *score, struct verdict verdict, const char *format, ...) {
     for (uint32_t i = 0; i < score->verdict_count; i++) {
         if (score->verdicts[i].fault == verdict.fault &&
             score->verdicts[i].limit == verdict.limit) {
@@ -84,9 +81,9 @@ static void judge_end_of_night(struct score *score, uint32_t zone) {
     uint32_t baseline = score_final_health(score, NIGHT_HOME);
     if (served + WORSE_BY < baseline) {
         enum score_limit limit = score_limit_at_end(score, zone, NIGHT_HOME);
-        add_verdict(score, (struct verdict){FAULT_WORSE, limit, first, last, ""},
-                    "users end in %s with %u %%, and would have %u %% without Noctua",
-                    world_regions[users], served, baseline);
+        score_add_verdict(score, (struct verdict){FAULT_WORSE, limit, first, last, ""},
+                          "users end in %s with %u %%, and would have %u %% without Noctua",
+                          world_regions[users], served, baseline);
     }
     /* Without `errors`, the spec says to stay in a region that fails in part. */
     bool must_stay = score->sim->errors_percent == 0 && served > 0 &&
@@ -94,9 +91,10 @@ static void judge_end_of_night(struct score *score, uint32_t zone) {
     for (uint32_t r = 0; r < world_serving_count(score->sim) && !must_stay; r++) {
         if (final_offer(score, r) > served + CLEARLY_BY && score_is_open(score, zone, r)) {
             enum score_limit limit = score_limit_at_end(score, zone, r);
-            add_verdict(score, (struct verdict){FAULT_STRANDED, limit, first, last, ""},
-                        "users end in %s with %u %%, and %s could serve %u %%",
-                        world_regions[users], served, world_regions[r], final_offer(score, r));
+            score_add_verdict(score, (struct verdict){FAULT_STRANDED, limit, first, last, ""},
+                              "users end in %s with %u %%, and %s could serve %u %%",
+                              world_regions[users], served, world_regions[r],
+                              final_offer(score, r));
         }
     }
 }
@@ -154,17 +152,18 @@ static void judge_trips(struct score *score, uint32_t zone) {
             score->samples[trip.arrived - 1].is_split && !score->samples[trip.arrived].is_split;
         if (!follows && (was_worse(score, &trip, true) || was_worse(score, &trip, false))) {
             const struct region_sample *regions = score->samples[trip.arrived].regions;
-            add_verdict(score,
-                        (struct verdict){FAULT_BAD_TRIP, score_limit_of_trip(score, &trip),
-                                         trip.arrived, trip.arrived + PAGE_WITHIN, ""},
-                        "users are sent from %s, which could serve %u %%, to %s with %u %%",
-                        world_regions[trip.from], offer_of(&regions[trip.from], false),
-                        world_regions[trip.to], offer_of(&regions[trip.to], false));
+            score_add_verdict(score,
+                              (struct verdict){FAULT_BAD_TRIP, score_limit_of_trip(score, &trip),
+                                               trip.arrived, trip.arrived + PAGE_WITHIN, ""},
+                              "users are sent from %s, which could serve %u %%, to %s with %u %%",
+                              world_regions[trip.from], offer_of(&regions[trip.from], false),
+                              world_regions[trip.to], offer_of(&regions[trip.to], false));
         }
         count += !trip.is_ordered && !trip.is_late;
         if (count > 2 * score->sim->max_moves) { /* each move may be followed by a free one */
-            add_verdict(score, (struct verdict){FAULT_RESTLESS, LIMIT_NONE, trip.arrived, 0, ""},
-                        "Noctua has moved the users %u times", count);
+            score_add_verdict(score,
+                              (struct verdict){FAULT_RESTLESS, LIMIT_NONE, trip.arrived, 0, ""},
+                              "Noctua has moved the users %u times", count);
         }
     }
 }
@@ -288,10 +287,11 @@ static void judge_length(struct score *score, const struct pause *pause) {
     uint32_t allowance = find_allowance(score, pause, last);
     if (longest > allowance) {
         enum score_limit limit = score_limit_of_pause(score, pause, last, longest - allowance);
-        add_verdict(score, (struct verdict){FAULT_LONG_PAUSE, limit, last + 1 - longest, last, ""},
-                    "%s could serve its users, and is paused for %u s; a move and its return take "
-                    "%u s",
-                    world_regions[pause->region], seconds(longest), seconds(allowance));
+        score_add_verdict(
+            score, (struct verdict){FAULT_LONG_PAUSE, limit, last + 1 - longest, last, ""},
+            "%s could serve its users, and is paused for %u s; a move and its return take "
+            "%u s",
+            world_regions[pause->region], seconds(longest), seconds(allowance));
     }
 }
 
@@ -342,13 +342,15 @@ static void judge_pauses(struct score *score, uint32_t zone) {
             continue;
         }
         if (!is_return && !had_destination(score, &pause)) {
-            add_verdict(score, needless,
-                        "%s is paused for %u s, although no other region was ready for its users",
-                        name, seconds(pause.end - pause.begin));
+            score_add_verdict(
+                score, needless,
+                "%s is paused for %u s, although no other region was ready for its users", name,
+                seconds(pause.end - pause.begin));
         } else if (!is_return && pause.is_fruitless && !had_surprise(score, &pause)) {
-            add_verdict(score, needless,
-                        "%s is paused for %u s by a move that is given up although nothing changed",
-                        name, seconds(pause.end - pause.begin));
+            score_add_verdict(
+                score, needless,
+                "%s is paused for %u s by a move that is given up although nothing changed", name,
+                seconds(pause.end - pause.begin));
         }
         if (pause.is_fruitless) {
             bool is_second = counted != 0 && is_one_move(score, counted, pause.begin);
@@ -356,9 +358,9 @@ static void judge_pauses(struct score *score, uint32_t zone) {
             counted = is_second ? 0 : pause.begin;
         }
         if (fruitless > FRUITLESS_MAX + score->sim->night.orders) {
-            add_verdict(score,
-                        (struct verdict){FAULT_REPEATED_PAUSES, LIMIT_NONE, pause.begin, 0, ""},
-                        "%s is paused in vain %u times", name, fruitless);
+            score_add_verdict(
+                score, (struct verdict){FAULT_REPEATED_PAUSES, LIMIT_NONE, pause.begin, 0, ""},
+                "%s is paused in vain %u times", name, fruitless);
         }
     }
 }
@@ -367,7 +369,7 @@ static void judge_pauses(struct score *score, uint32_t zone) {
 
 static void judge_rest(struct score *score) {
     if (score->moved + STEADY_END > score->count) {
-        add_verdict(
+        score_add_verdict(
             score, (struct verdict){FAULT_RESTLESS, LIMIT_NONE, score->moved, 0, ""},
             "parts still move, %llu s after the last event",
             (unsigned long long)((score->sim->now_us - score->sim->night.changed_us) / SIM_SECOND));
@@ -382,9 +384,10 @@ static void judge_stores(struct score *score) {
                         (ALARM_BIT(ALARM_STORE_WRITABLE) | ALARM_BIT(ALARM_TWO_PRIMARIES))) != 0;
         length = sample->has_two_stores && !is_told ? length + 1 : 0;
         if (length == TWO_STORES_MAX) {
-            add_verdict(score, (struct verdict){FAULT_TWO_STORES, LIMIT_NONE, t - length, 0, ""},
-                        "two regions answer with writable stores, and for %u s no alarm says so",
-                        seconds(length));
+            score_add_verdict(
+                score, (struct verdict){FAULT_TWO_STORES, LIMIT_NONE, t - length, 0, ""},
+                "two regions answer with writable stores, and for %u s no alarm says so",
+                seconds(length));
         }
     }
 }
@@ -397,4 +400,5 @@ void score_find_faults(struct score *score) {
     }
     judge_rest(score);
     judge_stores(score);
+    score_judge_writes(score);
 }

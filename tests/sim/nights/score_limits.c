@@ -96,6 +96,9 @@ static enum score_limit find_limit_of_checks(const struct score *score, uint32_t
     if (there->is_stopped) {
         return LIMIT_HIDDEN;
     }
+    if (there->has_wrong_check) {
+        return LIMIT_WRONG_CHECK;
+    }
     bool is_unsteady =
         there->health == HEALTH_FLAPS && SAMPLES(there->up_s) < score->confirm + score->notice;
     return is_unsteady ? LIMIT_UNSTEADY : LIMIT_NONE;
@@ -159,7 +162,11 @@ static enum score_limit find_limit_of_going(const struct score *score, uint32_t 
         return find_limit_of_checks(score, to);
     }
     if (health == 0 || final_region(score, users)->copies == 0) {
-        return LIMIT_NONE;
+        bool is_fully_ready = !there->has_failed_run && !there->has_quota &&
+                              score_final_health(score, to) == 100 &&
+                              count_fruitless(score, zone) < 2;
+        return final_region(score, users)->has_front_page && !is_fully_ready ? LIMIT_FRONT_PAGE
+                                                                             : LIMIT_NONE;
     }
     if (there->has_failed_run) {
         return LIMIT_FAILED_RUN;
@@ -211,6 +218,14 @@ enum score_limit score_limit_of_trip(const struct score *score, const struct tri
      * Holding the users would strand them whenever the run had already moved the store. */
     if (!left->can_have_primary && score->samples[trip->arrived].regions[trip->to].has_failed_run) {
         return LIMIT_FAILED_RUN;
+    }
+    /* No check could see the new region's errors while its application waited for the database. */
+    for (uint32_t t = score_before(trip->sent, SAMPLES(NIGHT_ERRORS_WINDOW_S)); t < trip->arrived;
+         t++) {
+        const struct region_sample *new = &score->samples[t].regions[trip->to];
+        if (new->is_changing &&new->health > 0 && new->health < 100) {
+            return LIMIT_HIDDEN;
+        }
     }
     /* The checks needed to see the recovery for `confirm`. The check `mongo` can't pass while the
      * deaths of members leave the set without a primary. */

@@ -26,6 +26,9 @@ struct region_sample {
     bool can_have_store;   /* likewise */
     bool has_failed_run;
     bool is_in_maintenance;
+    bool has_front_page;                       /* which works */
+    bool is_changing;                          /* its database is being promoted slowly */
+    uint64_t has_writes_us[WORLD_SERVING_MAX]; /* as `has_us` in struct sim_database */
 };
 
 struct sample {
@@ -96,6 +99,8 @@ static inline uint32_t score_before(uint32_t time, uint32_t span) {
 /* --- score_faults.c --- */
 
 void score_find_faults(struct score *score);
+void score_add_verdict(struct score *score, struct verdict verdict, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 /* The next trip or pause of the zone's users after `trip` or `pause`, which is all zero at first.
  * False: there is none. */
 bool score_next_trip(const struct score *score, uint32_t zone, struct trip *trip);
@@ -104,6 +109,10 @@ bool score_next_pause(const struct score *score, uint32_t zone, struct pause *pa
 uint32_t score_final_health(const struct score *score, uint32_t region);
 /* Whether anybody with Noctua's means could serve the zone's users there at the end. */
 bool score_is_open(const struct score *score, uint32_t zone, uint32_t region);
+
+/* --- score_writes.c --- */
+
+void score_judge_writes(struct score *score);
 
 /* --- score_limits.c --- */
 

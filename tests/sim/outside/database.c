@@ -125,8 +125,8 @@ static void find_source(struct sim *sim, uint32_t s) {
     for (uint32_t r = 0; r < DATABASE_REGIONS; r++) {
         database->writable_index[r] =
             is_writable(sim, s, r) ? state->applied_index : database->writable_index[r];
-        bool is_heir =
-            r == service->execution.to || database_has_all_of(sim, s, r, database->source);
+        bool is_heir = r == service->execution.to ||
+                       (is_up(sim, r) && database_has_all_of(sim, s, r, database->source));
         if (!is_writable(sim, s, database->source) && is_writable(sim, s, r) && is_heir) {
             set_source(sim, s, r);
         }
@@ -241,9 +241,11 @@ struct program_query {
 static void print_status(const struct sim *sim, uint32_t s, uint32_t r, char *text, size_t size) {
     const struct sim_database *database = &sim->databases[s];
     const uint64_t *has_us = database->has_us[r];
-    (void)snprintf(
-        text, size, "{\"role\": \"%s\", \"position\": %" PRIu64 ", \"followers\": [\"-\"",
-        is_writable(sim, s, r) ? "primary" : "standby", has_us[0] + has_us[1] + has_us[2]);
+    bool is_changing = sim->now_us < sim->night.regions[r].changes_until_us;
+    const char *role = is_writable(sim, s, r) ? "primary" : is_changing ? "changing" : "standby";
+    (void)snprintf(text, size,
+                   "{\"role\": \"%s\", \"position\": %" PRIu64 ", \"followers\": [\"-\"", role,
+                   has_us[0] + has_us[1] + has_us[2]);
     for (uint32_t other = 0; other < DATABASE_REGIONS; other++) {
         if ((database->followers[r] >> other & 1) != 0) {
             (void)text_append(text, size, ", \"%s\"", world_regions[other]);

@@ -192,6 +192,11 @@ static void heed(struct typed *typed, const struct facts *facts) {
         strstr(typed->line, "--skip replication_lag") != NULL) {
         return;
     }
+    /* Such a page says to move the service only if users aren't served. */
+    if (facts->state->services[0].ruling.url_works && is_one_of(typed, " failover ") &&
+        score_serves_all()) {
+        return;
+    }
     if (is_one_of(typed, " run ") && sim->night.reruns++ >= RERUN_MAX) {
         return;
     }

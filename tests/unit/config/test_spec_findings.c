@@ -399,6 +399,9 @@ TEST(each_doubt_is_told_once) {
         {"nocturnal.com:\n" ALIAS,
          "www.nocturnal.com:\n          cname: {us-east-1: a.b, us-west-2: a.b}\n", 23, 9,
          "nocturnal.com is the same for us-east-1 and us-west-2"},
+        {"", DATABASE("") PROMOTION SECOND_SERVICE(DATABASE("") PROMOTION), 45, 16,
+         "nocturnal and other both promote d, so a move of either takes the database from the "
+         "other. Make them one service"},
         {"", SECOND_SERVICE("    targets: []\n"), 42, 14, "no region to move to"},
         {"        nocturnal.com:\n", "        '*.nocturnal.com':\n", 14, 14,
          "check 'api' probes us-east-1.api.nocturnal.com; if that name has no record of its own, "

@@ -300,6 +300,7 @@ void group_report(struct group *group, uint32_t living, const enum opinion_value
                 report->opinions[s][r].value = seen[r];
                 report->opinions[s][r].errors = group->errors[r];
                 report->opinions[s][r].is_better = group->is_better[r];
+                report->opinions[s][r].url_works = group->url_works[r];
                 report->opinions[s][r].databases[0] = group->database[r];
                 report->opinions[s][r].first_index = group->index;
                 report->opinions[s][r].last_index = group->index;

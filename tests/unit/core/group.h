@@ -37,6 +37,7 @@ struct group {
     /* By region: the errors that every node reports, and whether it calls the region better. */
     enum opinion_errors errors[REGION_MAX];
     bool is_better[REGION_MAX];
+    bool url_works[REGION_MAX];
     struct database_reading database[REGION_MAX]; /* ... and of each service's first database */
     uint32_t dead;       /* what the person who moves it says of its members ... */
     const char *readmit; /* ... and of one that shall come back; NULL: none */

@@ -59,6 +59,7 @@ foreach name : [
   'runs',
   'schedule',
   'situation',
+  'url_evidence',
   'spec_equal',
   'spec_rules',
   'stages',

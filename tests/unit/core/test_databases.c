@@ -247,6 +247,156 @@ TEST(test_a_return_needs_a_database_but_no_lag, PLAY) {
     assert_int_equal(group_execution(group)->to, EAST);
 }
 
+/* --- readings outrank guesses --- */
+
+static void read_anew(struct group *group) {
+    group->database[EAST].began_index = group->database[WEST].began_index = group->index;
+}
+
+static struct group *fail_switchover(void) {
+    struct group *group = open_with(0);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    const struct run *run = play_begin_run(group);
+    read_anew(group);
+    play_program(group, run, RUN_STEP_FAILED);
+    return group;
+}
+
+TEST(test_a_switchover_that_has_promoted_nothing_is_undone_at_once, PLAY) {
+    struct group *group = fail_switchover();
+    assert_false(play_lead(group, 2 * CONFIRM_S)); /* the readings are older than the failure */
+    read_anew(group);
+    assert_true(play_lead(group, 2));
+    assert_int_equal(group_execution(group)->turn, TURN_UNDO);
+}
+
+TEST(test_a_failed_switchover_that_has_changed_a_role_waits_for_a_person, PLAY) {
+    const enum database_role roles[][2] = {{DATABASE_STANDBY, DATABASE_STANDBY},
+                                           {DATABASE_PRIMARY, DATABASE_PRIMARY},
+                                           {DATABASE_PRIMARY, DATABASE_CHANGING}};
+    struct group *group = fail_switchover();
+    for (size_t i = 0; i < ARRAY_LENGTH(roles); i++) {
+        group->database[EAST].role = roles[i][0];
+        group->database[WEST].role = roles[i][1];
+        read_anew(group);
+        assert_false(play_lead(group, 5));
+    }
+}
+
+TEST(test_a_destination_may_be_down_for_as_long_as_its_database_changes, PLAY) {
+    struct group *group = open_with(0);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    (void)play_begin_run(group);
+    assert_false(play_lead(group, 1));
+    group->database[WEST].role = DATABASE_CHANGING;
+    play_vote(group, WEST, OPINION_DOWN);
+    assert_false(play_lead(group, 10 * CONFIRM_S));
+    assert_int_equal(group_service(group)->ruling.allowance, ALLOW_CUT_OVER);
+    group->database[WEST].role = DATABASE_STANDBY;
+    assert_true(play_lead(group, 7 * CONFIRM_S));
+    assert_int_equal(group_execution(group)->turn, TURN_UNDO);
+}
+
+/* The east dies, and the runbook promotes the west. */
+static struct group *promote_west(bool has_lease) {
+    struct group *group = open_with(0);
+    if (!has_lease) {
+        group->state->spec.services[0].policy.lease_ms = 0;
+    }
+    group->database[EAST] = unknown;
+    play_failover(group);
+    const struct run *run = play_begin_run(group);
+    assert_false(play_lead(group, 1));
+    play_finish_run(group, run);
+    group->database[WEST].role = DATABASE_PRIMARY;
+    return group;
+}
+
+static void return_as_primary(struct group *group) {
+    group->database[EAST] = primary;
+    read_anew(group);
+    play_vote(group, EAST, OPINION_UP);
+}
+
+static const struct move *last_move(const struct group *group) {
+    return &group->state->moves[(group->state->move_count - 1) % MOVE_MAX];
+}
+
+TEST(test_users_who_write_at_home_again_stay_there, PLAY) {
+    struct group *group = promote_west(false);
+    return_as_primary(group);
+    assert_false(play_lead(group, 2));
+    assert_int_equal(group_service(group)->ruling.reason, REASON_NEW_WRITES);
+    assert_int_equal(group_service(group)->ruling.allowance, ALLOW_PREPARING);
+    assert_true(play_lead(group, CONFIRM_S + 2));
+    assert_int_equal(group_execution(group)->to, EAST);
+}
+
+TEST(test_if_home_dies_again_the_loss_is_unknown, PLAY) {
+    struct group *group = promote_west(false);
+    return_as_primary(group);
+    assert_false(play_lead(group, 2));
+    group->database[EAST] = unknown;
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_false(play_lead(group, CONFIRM_S + 2));
+    play_on(group);
+    assert_int_equal(group_service(group)->active, WEST);
+    assert_int_equal(last_move(group)->ruled_loss_ms, RULING_LOSS_UNKNOWN);
+}
+
+TEST(test_a_lease_keeps_users_from_writing_at_home_again, PLAY) {
+    struct group *group = promote_west(true);
+    return_as_primary(group);
+    assert_false(play_lead(group, 2));
+    assert_int_equal(group_service(group)->ruling.to, WEST);
+    assert_true(group_service(group)->ruling.loss_ms < MAX_LAG_MS);
+}
+
+TEST(test_the_loss_covers_writes_until_the_runbook_stops_the_old_primary, PLAY) {
+    struct group *group = open_with(0);
+    group->state->spec.services[0].policy.lease_ms = 0;
+    play_failover(group);
+    group->database[WEST].lag_ms = 3000; /* it has grown since the decision */
+    (void)play_begin_run(group);
+    assert_false(play_lead(group, 1));
+    assert_in_range(group_service(group)->ruling.loss_ms, 3000, 5000);
+    group->database[WEST].lag_ms = 8000;
+    assert_false(play_lead(group, 1));
+    assert_in_range(group_service(group)->ruling.loss_ms, 8000, 10000);
+    group->database[EAST] = standby;
+    group->database[WEST].lag_age_ms = 20000;
+    assert_false(play_lead(group, 1));
+    assert_in_range(group_service(group)->ruling.loss_ms, 8000, 10000);
+}
+
+TEST(test_a_person_may_go_back_after_the_switch_only_to_a_primary, PLAY) {
+    struct group *group = promote_west(true);
+    play_until(group, STEP_DNS);
+    play_vote(group, EAST, OPINION_UP);
+    assert_false(play_lead(group, 2));
+    assert_true(move_holds_failover(group_service(group), false));
+    return_as_primary(group);
+    group->database[EAST].has_lag = false;
+    assert_false(play_lead(group, 2));
+    assert_true(move_holds_failover(group_service(group), true));
+    assert_int_equal(
+        group_move(group, "us-east-1", EXECUTION_FAILOVER, GATE_BIT(GATE_REPLICATION_LAG)),
+        CORE_OK);
+    play_assert_arrives(group, EAST);
+}
+
+TEST(test_services_share_a_database_if_they_read_it_alike, PLAY) {
+    struct spec *spec = play_spec(open_with(0));
+    uint32_t admin = spec_add_service(spec, "admin");
+    spec->services[admin].databases[0] =
+        (struct spec_database){.name = "ledger", .program = "ledger.sh admin"};
+    spec->services[admin].database_count = 1;
+    assert_int_equal(spec_find_database_sharer(spec, 0, 0), NONE_INDEX);
+    (void)TEXT_COPY(spec->services[admin].databases[0].program, "ledger.sh");
+    assert_int_equal(spec_find_database_sharer(spec, 0, 0), admin);
+    assert_int_equal(spec_find_database_sharer(spec, admin, 0), 0);
+}
+
 TEST(test_databases_need_a_runbook, PLAY) {
     struct spec *spec = play_spec(open_with(0));
     ASSERT_BREAKS(spec, spec->services[0].before_switch[0] = '\0');

@@ -21,6 +21,7 @@ foreach name : [
   'concerns',
   'course',
   'databases',
+  'decisions',
   'dns',
   'explain',
   'heir',

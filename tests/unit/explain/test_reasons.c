@@ -70,10 +70,14 @@ static const struct words {
      "was the destination of a failover that lapsed"},
     {REASON_PAUSED, "paused", "unfit", "gets no lease while moves are paused",
      "could get no lease while moves were paused"},
+    {REASON_NEW_WRITES, "new_writes", "unfit",
+     "lacks the writes that the users' region has taken since its return",
+     "lacked the writes that the users' region had taken since its return"},
     {UNKNOWN_REASON, "other", "unfit",
      "is held back for a reason that only the leader's version knows", "could not take the users"},
 };
-_Static_assert(ARRAY_LENGTH(objections) == REASON_COPIES, "each objection, and an unknown one");
+_Static_assert(ARRAY_LENGTH(objections) == REASON_COPIES + REASON_COUNT - REASON_NEW_WRITES,
+               "each objection, and an unknown one");
 
 static void rule(uint32_t to, enum allowance allowance, uint32_t reason, uint64_t turn_ms) {
     struct command *command = group_new_ruling(played, 0, allowance);
@@ -214,7 +218,8 @@ TEST(test_each_wait_is_named, TOLD) {
          "doesn't pass its checks yet, since before_switch began."},
         {UNKNOWN_REASON, "other", "is held back for a reason that only the leader's version"},
     };
-    _Static_assert(ARRAY_LENGTH(waits) == REASON_COUNT - REASON_COPIES + 1, "each, and unknown");
+    _Static_assert(ARRAY_LENGTH(waits) == REASON_NEW_WRITES - REASON_COPIES + 1,
+                   "each, and unknown");
     open_failover(0);
     for (size_t i = 0; i < ARRAY_LENGTH(waits); i++) {
         rule(WEST, ALLOW_CUT_OVER, waits[i].reason, 0);
@@ -507,7 +512,7 @@ TEST(test_the_row_that_keeps_a_region_with_errors_is_named, TOLD) {
     block_errors_for_want_of_dns(FEATURE_LEVEL_NEWEST);
     expect_row_against_west("no_dns");
     expect_part("rule_rows.0.text", "A region that still answers keeps its lease");
-    expect_said(last_blocked_event, "text", "the destination isn't healthy (gate target_healthy)");
+    expect_said(last_blocked_event, "text", "every region is ruled out");
     expect_text("rule_rows.0.row", "no_dns");
 }
 

@@ -4,6 +4,7 @@
 #include "watch/served_watch.h"
 #include "watch/url_watch.h"
 
+#include "core/steady.h"
 #include "executor_test.h"
 #include "stub_server.h"
 
@@ -131,6 +132,52 @@ TEST(a_throttled_check_with_a_long_interval_finds_a_fresh_success, setup_scene, 
     test.status = 429;
     assert_int_equal(poll_after(poller, 2000) + poll_after(poller, 1000), 2);
     assert_false(url_watch_verify_served(test.regions, 0, active));
+}
+
+static bool reports_that_the_url_works(void) {
+    static struct report report;
+    report.service_count = 1;
+    url_watch_add_to_report(test.regions, &report);
+    return report.opinions[0][test.scene->group.state->services[0].active].url_works;
+}
+
+static void vote_active_region_down(void) {
+    struct service *service = &test.scene->group.state->services[0];
+    service->back_ms[service->active] = STEADY_DOWN;
+}
+
+TEST(only_a_recent_success_since_the_vote_is_evidence, setup_scene, end) {
+    begin(*state, 200);
+    struct state *kept = test.scene->group.state;
+    struct spec_service *spec = &kept->spec.services[0];
+    struct poller *poller = POLLER(test.regions);
+    spec->records[0] = (struct spec_record){.name = "example.test", .type = "A"};
+    spec->record_count = 1;
+    (void)TEXT_COPY(spec->records[0].value[kept->services[0].active].text, "127.0.0.1");
+    (void)TEXT_COPY(spec->public_url.record, "example.test");
+    assert_int_equal(poll_after(poller, 0), 1);
+    vote_active_region_down();
+    assert_false(reports_that_the_url_works());
+    assert_int_equal(poll_after(poller, 100), 1);
+    assert_int_equal(poll_after(poller, 2000), 1);
+    assert_true(reports_that_the_url_works());
+    kept->feature_level = 5;
+    assert_false(reports_that_the_url_works());
+    kept->feature_level = 6;
+    test.scene->group.now_ms += 6000;
+    assert_false(reports_that_the_url_works());
+    assert_int_equal(poll_after(poller, 0), 1);
+    test.status = 503;
+    assert_int_equal(poll_after(poller, 2000) + poll_after(poller, 1000), 2);
+    assert_false(reports_that_the_url_works());
+}
+
+TEST(a_request_to_the_public_name_is_no_evidence, setup_scene, end) {
+    begin(*state, 200);
+    vote_active_region_down();
+    assert_int_equal(poll_after(POLLER(test.regions), 0), 1);
+    assert_int_equal(poll_after(POLLER(test.regions), 2000), 0);
+    assert_false(reports_that_the_url_works());
 }
 
 TEST(a_success_outlasts_a_new_spec_that_asks_for_the_same, setup_scene, end) {

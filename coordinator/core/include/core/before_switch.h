@@ -35,4 +35,8 @@ const struct started_program *before_switch_stopped_program(const struct state *
 bool before_switch_awaits_program(const struct state *state, const struct run *run,
                                   const struct report *report);
 
+/* Returns the log index at which the service's `before_switch` has last ended, or stopped to ask a
+ * person. Returns 0 if that was so long ago that the history no longer has the event. */
+uint64_t before_switch_end_index(const struct state *state, uint32_t service);
+
 #endif

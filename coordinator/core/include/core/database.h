@@ -66,6 +66,12 @@ static inline bool database_can_be_promoted(const struct database_finding *findi
     return database_answers(finding->role) && !finding->has_obstacle;
 }
 
+/* Returns the span of writes that a promotion may lose, or UINT64_MAX if that is unknown. `lag` is
+ * the gate replication_lag. The primary may have taken writes since the lag was measured. */
+static inline uint64_t database_loss_ms(const struct gate_reading *lag) {
+    return lag->value == UINT64_MAX ? UINT64_MAX : lag->value + lag->age_ms;
+}
+
 const char *database_role_text(enum database_role role);
 
 void database_merge_view(const struct state *state, const struct policy_input *input,

@@ -43,6 +43,9 @@ bool move_is_leaving(const struct service *service);
 /* Whether the open move has switched away from the users' region, and that region is now dead. That
  * counts as a confirmed failure, because only the active region can be suspected. */
 bool move_has_left_dead_region(const struct state *state, uint32_t service);
+/* Whether the open move has switched, but its users are still in the old region, which is up and
+ * has a primary again. A person's failover may then replace the move, to bring the service back. */
+bool move_has_way_back(const struct service *service);
 /* Whether a TURN entry may lead to the region, if its gates pass. Only a move that rests on a
  * confirmed failure may turn to a region that is neither the users' nor the active one. */
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region);

@@ -95,6 +95,9 @@ struct report_opinion {
     struct report_checks checks;
     /* What the node got when it requested `public_url` in this region. From feature level 4 on. */
     struct url_finding public_url[URL_FAMILY_COUNT];
+    /* The users' region is voted down, but a request for `public_url` at its own address has begun
+     * since then, and has worked within the last seconds. From feature level 6 on. */
+    bool url_works;
     /* What the node has read from the service's watched databases here. From feature level 5 on. */
     struct database_reading databases[DATABASE_MAX];
 };

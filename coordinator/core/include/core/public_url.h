@@ -1,6 +1,6 @@
 /* What the nodes find when they request a service's `public_url`, the URL that its users open
- * (docs/topics/http.md#the-public-url). These findings are observations. They are never a vote, and
- * no move waits for them. */
+ * (docs/topics/http.md#the-public-url). These findings are observations. They are never a vote, but
+ * see `url_works` in core/rule.h. */
 #ifndef CORE_PUBLIC_URL_H
 #define CORE_PUBLIC_URL_H
 

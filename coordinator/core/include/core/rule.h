@@ -37,6 +37,7 @@ struct region_facts {
     /* The region's member of the replica set can't be promoted yet (mongo_is_far_behind), and a
      * move would wait for it without the lease. */
     bool is_far_behind;
+    bool is_changing; /* a watched database in the region is read as `changing` */
     uint32_t errors_percent;
 };
 
@@ -91,6 +92,16 @@ struct move_facts {
     bool is_runbook_active; /* `before_switch` is running, and isn't waiting for a person */
     bool asks;              /* `before_switch` has failed, and waits for a person's answer */
     bool has_failed;        /* a step of the cut-over has failed, or is stuck */
+    /* `before_switch` has failed or ended, and readings that began afterwards show every database's
+     * only primary in the users' region. Always false without watched databases. */
+    bool has_left_primaries;
+    bool has_run; /* `before_switch` has begun, and there are readings of watched databases */
+    /* A watched database is read as primary outside the destination. The second field counts only
+     * readings that began after `before_switch` had ended. */
+    bool has_other_primary, keeps_other_primary;
+    /* The span of the watched databases' writes that a promotion of the destination would lose now.
+     * It is RULING_LOSS_UNKNOWN without a lag, and is set only with `has_run`. */
+    uint64_t loss_ms;
     /* A watched database stays read-only, a try is left, and every gate allows another. */
     bool may_repeat;
     bool is_paused;
@@ -109,7 +120,8 @@ struct situation {
     /* The service has a lease or a writable database, which a cut-over takes away from the region
      * that serves the users. */
     bool has_parts;
-    bool promotes; /* the service has a database to promote, in MongoDB or by `before_switch` */
+    bool has_lease; /* the spec has a `lease` */
+    bool promotes;  /* the service has a database to promote, in MongoDB or by `before_switch` */
 
     /* The users' region, to which Noctua last sent the users. The fields up to `runs_after_move`
      * are about this region. */
@@ -117,6 +129,12 @@ struct situation {
     bool is_deprived;       /* the users' region has lost its lease or writable database */
     uint64_t suspect_index; /* log index that opened the current confirm window, or 0 */
     bool is_suspected_of_errors;
+    /* The users' region is voted down, but `public_url` works at the region's own address, and the
+     * region's databases answer. Its health check may be wrong, or only its front page may work. */
+    bool url_works;
+    /* The move leads away from the users' region, but a reading that began after `before_switch`
+     * had ended shows a watched database there as primary. */
+    bool has_old_primary;
     /* The users' region has lately failed a high share of its probes, not counting one outage. */
     bool had_errors;
     /* The move was decided because the users' region is dead, and no ruling has judged it yet. */
@@ -179,12 +197,13 @@ void situation_read_without_move(const struct state *state, const struct policy_
  * updates the deadlines and other notes of the last ruling, and chooses a failover's destination if
  * a confirm window is open. `ret` must not be situation->last. */
 void rule_judge(const struct situation *situation, struct ruling *ret);
-/* Clears the rows in a new ruling if the group is below FEATURE_RULE_ROWS, because older nodes
- * couldn't read them. */
+/* Clears the fields of a new ruling that are too new for the group's feature level, because older
+ * nodes couldn't read them. */
 void rule_fit_to_level(const struct state *state, struct ruling *ruling);
 /* Returns the destination that a failover would get if it were decided now, or NONE_INDEX. Fills
  * `lacks` with the reason why each region is ruled out, or REASON_NONE. Assumes that the users'
- * region is dead, unless it is suspected only because of errors (too many failed probes). */
+ * region is dead, unless it is suspected only because of errors (too many failed probes), or its
+ * `public_url` works. */
 uint32_t rule_choose(const struct situation *situation, enum reason lacks[REGION_MAX]);
 /* Whether Noctua's own steps may have caused an outage of the region, in which case the outage
  * doesn't count against the region. */

@@ -50,6 +50,8 @@ _Static_assert(REASON_COUNT <= 32, "reasons are bits of a uint32_t");
  * later ruling replaces it when the wait begins. */
 #define RULING_UNDATED TIME_MAX_MS
 
+#define RULING_LOSS_UNKNOWN TIME_MAX_MS /* see `loss_ms` in struct ruling */
+
 /* What the rule remembers about one region. Times are wall times by the clocks of a majority of the
  * nodes, and are 0 if unused. */
 struct region_notes {
@@ -102,6 +104,13 @@ struct ruling {
     /* Reasons that the person who ordered this switchover has accepted, as a mask of REASON_BIT
      * values. They don't hold the move up. */
     uint32_t waived;
+    /* The next three fields are set from feature level 6 on. The first two are the facts of the
+     * same names in struct situation, so that every node can tell people of them. */
+    bool url_works, has_old_primary;
+    /* The span of the watched databases' writes that the move may lose. It is measured when
+     * `before_switch` begins, which may be long after the gates were read, and is 0 until then. It
+     * grows while the old primary can take writes, at most to RULING_LOSS_UNKNOWN. */
+    uint64_t loss_ms;
     /* Nonzero if a move has sent the users to a region that hasn't been seen up since they arrived.
      * The field is cleared once the region is voted alive at or after this time. Earlier votes
      * don't count, because they may rest on probes from before the arrival. */

@@ -14,6 +14,7 @@ enum database_kind { DATABASE_KIND_SET, DATABASE_KIND_WATCHED };
 
 struct database_in_region {
     enum database_role role;
+    uint64_t began_index; /* as in struct database_reading; 0 for the replica set */
     /* The region has no member that could become primary, doesn't answer, or names an obstacle. */
     bool has_obstacle;
     /* The gate replication_lag, as this database alone would set it for a move to the region. */
@@ -39,5 +40,16 @@ struct service_databases {
 void service_databases_read(const struct state *state, const struct policy_input *input,
                             uint32_t service, const struct mongo_view *set,
                             struct service_databases *ret);
+
+/* Returns the span of the watched databases' writes that a promotion of the region would lose now,
+ * or UINT64_MAX if a lag is unknown. */
+uint64_t service_databases_loss_ms(const struct service_databases *databases, uint32_t region);
+/* Returns the regions, as a bitmask, in which a watched database is primary by a reading that began
+ * at the log index or later. */
+uint32_t service_databases_primaries(const struct service_databases *databases, uint64_t index);
+/* Whether every database has its only primary in the region `from`, and none is being promoted in
+ * the region `to`. The watched databases' readings must have begun at the log index or later. */
+bool service_databases_stay_in(const struct service_databases *databases, uint32_t from,
+                               uint32_t to, uint64_t index);
 
 #endif

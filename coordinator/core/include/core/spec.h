@@ -205,6 +205,9 @@ uint32_t spec_find_region(const struct spec *spec, const char *name);
 uint32_t spec_find_service(const struct spec *spec, const char *name);
 uint32_t spec_find_capacity(const struct spec_service *service, const char *name);
 uint32_t spec_find_runbook(const struct spec_service *service, const char *name);
+/* Returns another service that reads this watched database with the same program and arguments, and
+ * so probably promotes the same database. Returns NONE_INDEX if there is none. */
+uint32_t spec_find_database_sharer(const struct spec *spec, uint32_t service, uint32_t database);
 uint32_t spec_find_input(const struct spec_runbook *runbook, const char *name);
 
 /* Whether a capacity's settings have a line that holds only in one region. */

@@ -399,6 +399,7 @@ struct move {
      * move might lose. `lost_ms` is the time that those writes span, and `lost_writes` is their
      * number. UINT64_MAX means unknown. */
     uint64_t lost_ms, lost_writes;
+    uint64_t ruled_loss_ms; /* `loss_ms` of the last ruling about the move, or 0 */
     /* How the replica set's new primary was promoted, or MONGO_CASE_NONE if no member was
      * promoted. */
     enum mongo_case set_case;

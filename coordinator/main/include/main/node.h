@@ -23,6 +23,7 @@
 #include "notify/alarms.h"
 #include "notify/messages.h"
 #include "operators/server.h"
+#include "probe/check_trial.h"
 #include "probe/observer.h"
 #include "replica/replica.h"
 #include "watch/backup_watch.h"
@@ -110,6 +111,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     struct rehearsal_watch *rehearsal_watch;
     struct selftest *selftest;
     struct url_watch *url_watch;
+    struct check_trials check_trials;
     struct database_watch *database_watch;
     struct served_watch *served_watch;
     struct reach_watch *reach_watch;

@@ -104,6 +104,7 @@ struct probe_engine_options {
     uint32_t targets_per_shard; /* 0: PROBE_SHARD_TARGETS */
     uint32_t stall_ms;          /* 0: PROBE_STALL_MS */
     const char *secrets;        /* the directory, for `headers`; NULL: none */
+    bool starts_at_once;        /* the first probes aren't spread over their intervals */
     resolver_function resolve;  /* NULL: getaddrinfo(3) */
 };
 

@@ -66,6 +66,11 @@ static inline bool observer_has_current_spec(const struct observer *observer) {
 
 /* --- spec_targets.c --- */
 
+/* Describes a check of the spec for the probe engine. `ret` must be zeroed. */
+void observer_fill_target(const struct observer *observer, const struct spec *spec,
+                          const struct spec_check *check, uint32_t service, uint32_t region,
+                          struct probe_target *ret);
+
 /* Brings the probes in line with the spec, the active regions and the feature level. */
 void observer_configure(struct observer *observer);
 /* Configures the checks again, because the regions that have members of a replica set have changed.

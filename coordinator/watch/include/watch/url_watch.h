@@ -1,8 +1,8 @@
 /* Tests whether each region could serve a user's request. Every node requests each service's
  * `public_url` once per region, connecting to the address that the DNS record would have if that
  * region were active. The node sends the findings to the leader in its report, and `noctuactl
- * ready` shows them. They never count as a vote and never block a move, except that they excuse a
- * probe's status 429. */
+ * ready` shows them. They never count as a vote, except that they excuse a probe's status 429. But
+ * the rule for moves takes more care with a region that is voted down while the URL works there. */
 #ifndef WATCH_URL_WATCH_H
 #define WATCH_URL_WATCH_H
 

@@ -85,6 +85,11 @@ bool outage_say_why(const struct facts *facts, const struct outage *outage,
 bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
                          char command[CONCERN_TEXT_SIZE]);
 
+/* Like outage_find_failover, but the command may skip the gate replication_lag. Whoever shows that
+ * command must say which writes it risks. */
+bool outage_find_lossy_failover(const struct facts *facts, uint32_t service, uint32_t to,
+                                char command[CONCERN_TEXT_SIZE]);
+
 /* Writes the command for a failover to region `to`, and returns true. Returns false instead if that
  * failover would risk data or lead to a dead region. This function suggests the failover even if
  * some regions vote that the active region is up, which outage_find_way_out doesn't do. */

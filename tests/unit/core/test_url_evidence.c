@@ -1,0 +1,144 @@
+/* A region that fails its checks while its `public_url` works is left only with care. */
+#include "rule_scene.h"
+
+/* --- the rule --- */
+
+static void begin_false_alarm(void) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    is.url_works = is.is_confirmed_dead = true;
+}
+
+TEST(test_the_region_keeps_its_parts_until_all_copies_are_ready) {
+    begin_false_alarm();
+    is.move.has_all_copies = is.move.has_waited = is.regions[WEST].has_copies = false;
+    EXPECT(WEST, PREPARING, COPIES);
+    assert_false(ruling.is_lost);
+    is.move.has_all_copies = is.move.has_waited = true;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_the_region_is_lost_as_soon_as_the_url_fails_too) {
+    begin_false_alarm();
+    is.move.has_all_copies = is.move.has_waited = is.regions[WEST].has_copies = false;
+    judge();
+    is.url_works = false;
+    EXPECT(WEST, CUT_OVER, COPIES);
+}
+
+TEST(test_there_is_no_last_resort) {
+    enum reason lacks[REGION_MAX];
+    begin_false_alarm();
+    make_cold(WEST);
+    judge();
+    pass(READY_WITHIN_MS);
+    EXPECT(EAST, PREPARING, NOT_STARTED);
+    is.move = (struct move_facts){.mover = MOVER_NONE};
+    assert_int_equal(rule_choose(&is, lacks), NONE_INDEX);
+    is.url_works = false;
+    assert_int_equal(rule_choose(&is, lacks), WEST);
+}
+
+TEST(test_a_url_that_the_cut_over_breaks_is_no_evidence) {
+    begin_false_alarm();
+    judge();
+    promote();
+    judge();
+    is.url_works = false;
+    pass(CONFIRM_MS);
+    is.move.has_failed = true;
+    EXPECT_TURN(EAST, FAILED, 0);
+}
+
+TEST(test_a_front_page_that_returns_after_the_promotion_undoes_nothing) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    is.move.has_all_copies = is.move.has_waited = is.regions[WEST].has_copies = false;
+    judge();
+    promote();
+    is.url_works = true;
+    EXPECT(WEST, CUT_OVER, COPIES);
+    assert_true(ruling.is_lost);
+}
+
+TEST(test_a_cold_standby_must_pass_its_first_probes) {
+    begin_false_alarm();
+    is.regions[WEST].is_cold = true;
+    is.regions[WEST].errors_percent = 20;
+    EXPECT(WEST, PREPARING, ERRORS);
+}
+
+/* --- the fact --- */
+
+static struct situation read_facts(struct group *group) {
+    struct situation facts;
+    group->input.now_ms = group->now_ms;
+    situation_read(group->state, &group->input, 0, &facts);
+    return facts;
+}
+
+static struct group *open_false_alarm(void) {
+    struct group *group = play_open(WITH_RUNBOOK);
+    group->url_works[EAST] = true;
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_false(play_lead(group, 3));
+    return group;
+}
+
+static void report_url(struct group *group, uint32_t node, bool works) {
+    group->reports[node]->opinions[0][EAST].url_works = works;
+}
+
+TEST(test_one_node_outside_the_region_is_enough, PLAY) {
+    struct group *group = open_false_alarm();
+    group->reports[1]->opinions[0][EAST].errors_percent = 100;
+    group->reports[2]->opinions[0][EAST].errors_percent = 100;
+    report_url(group, 1, false);
+    assert_true(read_facts(group).url_works);
+    assert_int_equal(read_facts(group).regions[EAST].errors_percent, 0);
+    report_url(group, 2, false);
+    assert_false(read_facts(group).url_works);
+}
+
+TEST(test_a_new_leader_without_reports_keeps_the_last_finding, PLAY) {
+    struct group *group = open_false_alarm();
+    assert_true(group_service(group)->ruling.url_works);
+    memset(group->input.reports, 0, sizeof group->input.reports);
+    assert_true(read_facts(group).url_works);
+    group_service(group)->ruling.url_works = false;
+    assert_false(read_facts(group).url_works);
+}
+
+TEST(test_the_url_counts_only_while_the_database_answers, PLAY) {
+    struct group *group = open_false_alarm();
+    struct spec_service *spec = &group->state->spec.services[0];
+    spec->databases[spec->database_count++] =
+        (struct spec_database){"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
+    group->database[EAST].role = DATABASE_PRIMARY;
+    assert_false(play_lead(group, 1));
+    assert_true(group_service(group)->ruling.url_works);
+    group->database[EAST].role = DATABASE_UNKNOWN;
+    assert_false(play_lead(group, 1));
+    assert_false(group_service(group)->ruling.url_works);
+}
+
+TEST(test_the_finding_ends_with_the_outage, PLAY) {
+    struct group *group = open_false_alarm();
+    play_vote(group, EAST, OPINION_UP);
+    assert_false(play_lead(group, 2));
+    assert_false(group_service(group)->ruling.url_works);
+}
+
+TEST(test_the_new_fields_of_a_ruling_wait_for_their_level, PLAY) {
+    const struct ruling too_new[] = {
+        {.url_works = true}, {.has_old_primary = true}, {.loss_ms = 1}};
+    group_use_level(5);
+    struct group *group = play_open(0);
+    for (size_t i = 0; i < ARRAY_LENGTH(too_new); i++) {
+        struct command *command = group_new_ruling(group, 0, ALLOW_PREPARING);
+        command->ruling.ruling = too_new[i];
+        assert_int_equal(group_do(group, command), CORE_NOT_SUPPORTED);
+        command = group_new_ruling(group, 0, ALLOW_PREPARING);
+        command->ruling.ruling = too_new[i];
+        rule_fit_to_level(group->state, &command->ruling.ruling);
+        assert_int_equal(group_do(group, command), CORE_OK);
+    }
+}

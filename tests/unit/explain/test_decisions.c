@@ -1,0 +1,174 @@
+/* The decisions that Noctua leaves to a person, as pages, `status` and `explain` show them. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "test.h"
+#include "base/text.h"
+#include "explain/concerns.h"
+#include "explain/ready.h"
+#include "documents/sections.h"
+#include "move_scene.h"
+
+#define FAIL_OVER "noctuactl failover nocturnal --to us-west-2 --reason \"...\""
+#define GO_BACK                                                                                    \
+    "noctuactl failover nocturnal --to us-east-1 --skip replication_lag --reason \"...\""
+
+static const struct database_reading primary = {
+    .role = DATABASE_PRIMARY, .followers = 1u << WEST, .has_lag = true};
+static const struct database_reading unknown = {.role = DATABASE_UNKNOWN, .obstacle = "timeout"};
+
+static void watch_ledger(void) {
+    open_with(WITH_RUNBOOK);
+    group.state->spec.services[0].databases[0] =
+        (struct spec_database){"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
+    group.state->spec.services[0].database_count = 1;
+    group.database[EAST] = primary;
+    group.database[WEST] = (struct database_reading){.role = DATABASE_STANDBY, .has_lag = true};
+    pass(all_up, 2);
+}
+
+static char page[2 * CONCERN_TEXT_SIZE];
+
+static void keep_page(void *context, const struct concern *concern) {
+    (void)concern_line(context, concern, page, sizeof page);
+}
+
+static void expect_part(const char *text, const char *part) {
+    if (strstr(text, part) == NULL) {
+        fail_msg("'%s' lacks '%s'", text, part);
+    }
+}
+
+static void expect_page(enum alarm alarm, const char *part) {
+    struct facts facts;
+    page[0] = '\0';
+    look(&facts, LEADER_PLACE);
+    concerns_of_alarms(&facts, ALARM_BIT(alarm), keep_page, &facts);
+    expect_part(page, part);
+}
+
+static bool has_choice(const char *text) {
+    explain();
+    bool has = false;
+    for (size_t i = 0; i < json_array_size(at("choices")); i++) {
+        has = has || text_equal(json_string_value(json_array_get(at("choices"), i)), text);
+    }
+    return has;
+}
+
+TEST(test_a_move_that_waits_because_the_url_works_names_the_override, SHOWN) {
+    open_with(WITH_COPIES);
+    group.url_works[EAST] = true;
+    begin_failover(east_down);
+    carry_on_until(STEP_SCALE);
+    pass(east_down, 2);
+    stalled_ms = 60000;
+    expect_page(
+        ALARM_MOVE_STOPPED,
+        "while its public URL works, us-east-1 is left only for a region that is fully ready");
+    expect_part(page, "Users are in us-east-1, which fails its checks and has the lease");
+    expect_part(page, "Only if users aren't served, move it now: " FAIL_OVER);
+    assert_true(has_choice("wait: noctuactl watch nocturnal"));
+    assert_true(has_choice("only if users aren't served, move it now: " FAIL_OVER));
+}
+
+TEST(test_a_failover_without_a_destination_names_the_override, SHOWN) {
+    open_with(0);
+    group.url_works[EAST] = true;
+    group.input.readings[0].zones_fail = true;
+    pass(east_down, 60);
+    expect_page(ALARM_BLOCKED, "while its public URL works");
+    expect_part(page, "Only if users aren't served, move it now: " FAIL_OVER);
+}
+
+TEST(test_a_lag_that_cannot_be_measured_again_needs_a_person, SHOWN) {
+    watch_ledger();
+    group.database[WEST].lag_ms = 200;
+    group.database[WEST].lag_age_ms = 41000;
+    pass(east_down, 60);
+    expect_page(ALARM_BLOCKED, "can at any moment"); /* the primary still answers */
+    group.database[EAST] = unknown;
+    pass(east_down, 1);
+    expect_page(ALARM_BLOCKED, "does not move by itself: ");
+    expect_part(page, "a person must decide: the last lag of us-west-2 was 200ms, and a failover "
+                      "may lose up to 4");
+    expect_part(
+        page,
+        "To accept that loss: noctuactl failover nocturnal --to us-west-2 --skip replication_lag");
+    assert_false(has_choice("wait"));
+}
+
+static void promote_west(void) {
+    group.database[EAST] = unknown;
+    begin_failover(east_down);
+    carry_on_until(STEP_BEFORE_SWITCH);
+    begin_step(STEP_BEFORE_SWITCH);
+    finish_runbook();
+    group.database[WEST].role = DATABASE_PRIMARY;
+}
+
+static void return_as_primary(bool has_lag) {
+    group.database[EAST] = (struct database_reading){
+        .role = DATABASE_PRIMARY, .began_index = group.index, .has_lag = has_lag};
+    pass(all_up, 3);
+}
+
+TEST(test_every_page_names_the_way_back_after_the_switch, SHOWN) {
+    watch_ledger();
+    promote_west();
+    carry_on_until(STEP_DNS);
+    return_as_primary(false);
+    stalled_ms = 60000;
+    expect_page(ALARM_TWO_PRIMARIES, "Keep the one in us-east-1, where the users are");
+    expect_part(page, GO_BACK);
+    expect_page(ALARM_MOVE_STOPPED, GO_BACK);
+    explain();
+    expect_text("choices.0", "go back, and lose what the new region has written: " GO_BACK);
+}
+
+TEST(test_the_primary_to_keep_is_where_the_rule_wants_the_service, SHOWN) {
+    watch_ledger();
+    group.state->spec.services[0].policy.lease_ms = 0;
+    promote_west();
+    return_as_primary(true);
+    expect_page(ALARM_TWO_PRIMARIES, "Keep the one in us-east-1");
+    expect_page(ALARM_MOVE_STOPPED, "Noctua undoes the move, back to us-east-1");
+    expect_part(page,
+                "us-west-2 lacks the writes that the users' region has taken since its return");
+    pass(east_down, 40);
+    expect_page(ALARM_TWO_PRIMARIES, "Keep the one in us-west-2, where the service is moving");
+    carry_on_until(STEP_KIND_COUNT);
+    assert_string_equal(group.state->moves[group.state->move_count - 1].to, "us-west-2");
+    json_t *row = json_object();
+    document_fill_lost(&group.state->moves[group.state->move_count - 1], row);
+    keep(row);
+    expect_text("lost", "an unknown amount");
+}
+
+static bool ready_says(const char *part) {
+    static struct move_preview preview;
+    struct facts facts;
+    bool is_ready;
+    look(&facts, LEADER_PLACE);
+    assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
+    keep(document_ready(&facts, &preview, &is_ready));
+    char *rows = json_dumps(at("rows"), 0);
+    bool says = strstr(rows, part) != NULL;
+    free(rows);
+    return says;
+}
+
+TEST(test_ready_warns_of_a_cooldown_beyond_the_objective, SHOWN) {
+    struct spec_service *spec = &group.state->spec.services[0];
+    spec->rto_ms = spec->policy.cooldown_ms = 900000;
+    assert_false(ready_says("Shorten `cooldown`"));
+    spec->policy.cooldown_ms = 1800000;
+    assert_true(ready_says("keeps its users there for up to 30m"));
+}
+
+TEST(test_ready_warns_of_a_database_that_another_service_promotes, SHOWN) {
+    watch_ledger();
+    assert_false(ready_says("shared database"));
+    (void)spec_add_service(&group.state->spec, "admin");
+    assert_true(ready_says("admin promotes ledger too"));
+}
