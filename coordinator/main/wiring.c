@@ -476,8 +476,8 @@ static bool verify_served(void *context, uint32_t service, uint32_t region) {
            url_watch_verify_served(node->url_watch, service, region);
 }
 
-static bool try_checks(void *context, const struct spec *spec, check_trial_cb callback,
-                       void *callback_context) {
+static enum error_code try_checks(void *context, const struct spec *spec, check_trial_cb callback,
+                                  void *callback_context) {
     struct noctuad *node = context;
     return check_trials_begin(&node->check_trials, spec, callback, callback_context);
 }

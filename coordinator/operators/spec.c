@@ -184,15 +184,21 @@ static void check_against_state(const struct facts *facts, const struct command_
 }
 
 /* Begins a trial of the new and changed checks of request->spec, after which `callback` goes on
- * with the request. Returns false if there is no trial. A check can send the node's secrets to any
+ * with the request. Returns false if no trial is needed. A check can send the node's secrets to any
  * address, so only a person who may apply the spec gets a trial. */
 static bool try_checks(struct operator_request *request,
                        void (*callback)(void *context, const char *warning)) {
     const struct operator_calls *calls = &request->server->calls;
     bool may_apply = request->client->role >= command_least_role(COMMAND_SPEC);
-    request->waiting = may_apply && calls->try_checks != NULL &&
-                       calls->try_checks(calls->context, request->spec, callback, request);
-    return request->waiting;
+    if (!may_apply || calls->try_checks == NULL) {
+        return false;
+    }
+    enum error_code code = calls->try_checks(calls->context, request->spec, callback, request);
+    request->waiting = code == ERROR_OK;
+    if (code == ERROR_UNAVAILABLE) {
+        request_put_off(request, "the leader is trying the checks of other specs");
+    }
+    return code != ERROR_NOT_FOUND;
 }
 
 static void on_preview_tried(void *context, const char *warning);
@@ -248,6 +254,9 @@ static void on_tried(void *context, const char *warning) {
     struct operator_request *request = context;
     if (request_resume(request)) {
         (void)TEXT_COPY(request->check_warning, warning);
+        if (request->message->spec_apply->any_index) {
+            request->command->spec.expected_index = server_facts(request->server).state->spec_index;
+        }
         operator_command_propose(request);
     }
 }

@@ -11,10 +11,12 @@
 
 struct check_trial {
     struct check_trials *trials;
+    uint32_t place; /* in trials->open */
     struct probe_engine *engine;
     uv_timer_t timer;
     const struct spec *spec; /* the caller's, which lives until the callback */
     uint32_t unanswered_count, failed_count;
+    bool has_critical_failure;
     char first_failure[FINDING_MESSAGE_SIZE];
     check_trial_cb callback;
     void *context;
@@ -78,6 +80,7 @@ static uint32_t list_targets(const struct observer *observer, const struct spec 
 
 static void note_failure(struct check_trial *trial, const struct probe_target *target,
                          const char *result) {
+    trial->has_critical_failure = trial->has_critical_failure || target->critical;
     if (trial->failed_count++ == 0) {
         (void)TEXT_APPEND(trial->first_failure, "check %s of %s fails in its active region %s (%s)",
                           target->check, trial->spec->services[target->service].name,
@@ -100,6 +103,17 @@ static void note_check(void *context, const struct probe_check_view *check) {
     }
 }
 
+static void tell_if_closed(const struct check_trials *trials) {
+    for (uint32_t i = 0; i < CHECK_TRIAL_MAX; i++) {
+        if (trials->open[i] != NULL) {
+            return;
+        }
+    }
+    if (trials->on_closed != NULL) {
+        trials->on_closed(trials->closed_context);
+    }
+}
+
 static void on_timer_closed(uv_handle_t *timer) {
     struct check_trial *trial = timer->data;
     struct check_trials *trials = trial->trials;
@@ -109,15 +123,14 @@ static void on_timer_closed(uv_handle_t *timer) {
         if (trial->failed_count > 1) {
             (void)TEXT_APPEND(warning, ", and so do %u more", (unsigned)trial->failed_count - 1);
         }
-        (void)TEXT_APPEND(warning, ". If the region is well, correct the check, or Noctua may "
-                                   "take the region for dead");
+        (void)TEXT_APPEND(warning, ". If the region is well, correct the check%s",
+                          trial->has_critical_failure ? ", or Noctua may take the region for dead"
+                                                      : "");
     }
-    trials->open = NULL;
+    trials->open[trial->place] = NULL;
     trial->callback(trial->context, warning);
     free(trial);
-    if (trials->on_closed != NULL) {
-        trials->on_closed(trials->closed_context);
-    }
+    tell_if_closed(trials);
 }
 
 static void on_engine_closed(void *context) {
@@ -175,36 +188,42 @@ static bool begin_trial(struct check_trials *trials, struct check_trial *trial,
     return true;
 }
 
-bool check_trials_begin(struct check_trials *trials, const struct spec *spec,
-                        check_trial_cb callback, void *context) {
-    if (trials->open != NULL || trials->on_closed != NULL) {
-        return false;
+enum error_code check_trials_begin(struct check_trials *trials, const struct spec *spec,
+                                   check_trial_cb callback, void *context) {
+    uint32_t place = 0;
+    while (place < CHECK_TRIAL_MAX && trials->open[place] != NULL) {
+        place++;
+    }
+    if (place == CHECK_TRIAL_MAX || trials->on_closed != NULL) {
+        return ERROR_UNAVAILABLE;
     }
     struct probe_target *targets =
         calloc((size_t)spec->service_count * CHECK_MAX + 1, sizeof *targets);
     uint32_t count = targets == NULL ? 0 : list_targets(trials->observer, spec, targets);
     struct check_trial *trial = allocate_zeroed(sizeof *trial);
     *trial = (struct check_trial){.trials = trials,
+                                  .place = place,
                                   .spec = spec,
                                   .unanswered_count = count,
                                   .callback = callback,
                                   .context = context};
     if (count > 0 && begin_trial(trials, trial, targets)) {
-        trials->open = trial;
+        trials->open[place] = trial;
     } else {
         free(trial);
     }
     free(targets);
-    return trials->open != NULL;
+    return trials->open[place] != NULL ? ERROR_OK : ERROR_NOT_FOUND;
 }
 
 void check_trials_close(struct check_trials *trials, void (*on_closed)(void *context),
                         void *context) {
     trials->on_closed = on_closed;
     trials->closed_context = context;
-    if (trials->open != NULL) {
-        end_trial(trials->open);
-    } else {
-        on_closed(context);
+    for (uint32_t i = 0; i < CHECK_TRIAL_MAX; i++) {
+        if (trials->open[i] != NULL) {
+            end_trial(trials->open[i]);
+        }
     }
+    tell_if_closed(trials);
 }

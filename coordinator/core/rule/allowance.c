@@ -102,6 +102,15 @@ static bool awaits_copies(const struct judging *j, uint32_t r) {
     return !j->is->move.has_waited && !is_overdue(j, r);
 }
 
+/* --- a move whose runbook has ended --- */
+
+/* Whether the only readings that show a primary in the users' region are older than that end. */
+static bool was_read_as_primary(const struct situation *is) {
+    const struct move_facts *move = &is->move;
+    return (move->other_primaries >> is->users & 1) != 0 && !move->keeps_other_primary &&
+           !move->has_switched;
+}
+
 /* --- the table --- */
 
 struct permit find_permit(const struct judging *j, const struct choice *choice) {

@@ -16,14 +16,6 @@ static bool is_paused_without_lease(const struct situation *is) {
     return move->is_paused && is_failover && took_only_lease;
 }
 
-/* Whether the users' region has returned with its old primary, and no lease keeps users from
- * writing there. */
-static bool takes_new_writes(const struct situation *is) {
-    enum standing standing = is->regions[is->users].standing;
-    bool is_back = standing == STANDING_RETURNED || standing == STANDING_WELL;
-    return is_back && is->has_old_primary && !is->has_lease;
-}
-
 /* Returns the reason to report for a users' region that is lost. If the region is up, a gate says
  * why its database can't return. */
 static enum reason why_lost(const struct situation *is) {

@@ -101,6 +101,12 @@ static inline bool is_leaving(const struct situation *is) {
     return is->move.mover != MOVER_NONE && is->move.to != is->users;
 }
 
+/* Whether the users' region is up, and no lease keeps its users from writing to a primary there. */
+static inline bool may_write_at_home(const struct situation *is) {
+    enum standing standing = is->regions[is->users].standing;
+    return (standing == STANDING_RETURNED || standing == STANDING_WELL) && !is->has_lease;
+}
+
 /* Whether Noctua's own steps may have caused an outage of the region. */
 static inline bool is_excused(const struct notes *notes, uint32_t r) {
     return notes->regions[r].excused_ms != 0;

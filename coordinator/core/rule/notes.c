@@ -306,7 +306,7 @@ static uint64_t find_loss_ms(const struct situation *is) {
     if (noted_ms == 0) {
         return move->loss_ms == 0 ? 1 : move->loss_ms;
     }
-    if (!move->has_other_primary || is->has_lease || move->loss_ms <= noted_ms) {
+    if (move->other_primaries == 0 || is->has_lease || move->loss_ms <= noted_ms) {
         return noted_ms;
     }
     /* The margin keeps a growing loss from causing a new ruling in every round. */

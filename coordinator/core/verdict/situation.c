@@ -36,6 +36,9 @@
 /* A move doesn't count on a member that lags by more than this, and by more than `max_lag`, to
  * acknowledge its majority write. */
 #define SET_BEHIND_MS 30000
+/* The probes of a check that may be wrong say nothing about a region's errors. The region counts as
+ * having this rate, so that a destination is clearly better only if it has few errors. */
+#define WRONG_CHECK_ERRORS_PERCENT 30
 
 /* The context of one call of situation_read. */
 struct reading {
@@ -263,27 +266,36 @@ static bool has_role(const struct reading *r, uint32_t region, enum database_rol
     return has;
 }
 
+/* The program for Patroni reports a dead PostgreSQL as `changing`, with an obstacle. */
+static bool has_dead_database(const struct reading *r, uint32_t region) {
+    bool has = false;
+    for (uint32_t d = 0; d < r->databases.count; d++) {
+        const struct database_in_region *there = &r->databases.each[d].regions[region];
+        has = has || there->role == DATABASE_UNKNOWN ||
+              (there->role == DATABASE_CHANGING && there->has_obstacle);
+    }
+    return has;
+}
+
 /* Returns the fact `url_works`. The region's own nodes don't count, because they may reach an
- * address that no user can reach. While a report is missing, as just after an election, the last
- * ruling's finding stands. */
+ * address that no user can reach. While no other node has reported, as just after an election, the
+ * last ruling's finding stands. */
 static bool does_url_work(const struct reading *r, uint32_t region) {
     if (standing_is_alive(standing_by_votes(r->state, r->service, region)) ||
-        has_role(r, region, DATABASE_UNKNOWN)) {
+        has_dead_database(r, region)) {
         return false;
     }
+    bool has_report = false, works = false;
     for (uint32_t n = 0; n < r->state->node_count; n++) {
-        const struct node *node = &r->state->nodes[n];
-        if (node->expired || text_equal(node->region, region_name(r->state, region))) {
-            continue;
-        }
         uint64_t late_ms;
         const struct report *report = policy_current_report(r->state, r->input, n, &late_ms);
-        if (report == NULL ? r->s->ruling.url_works
-                           : report->opinions[r->service][region].url_works) {
-            return true;
+        if (report != NULL &&
+            !text_equal(r->state->nodes[n].region, region_name(r->state, region))) {
+            has_report = true;
+            works = works || report->opinions[r->service][region].url_works;
         }
     }
-    return false;
+    return has_report ? works : r->s->ruling.url_works;
 }
 
 static struct region_facts read_region(const struct reading *r, const struct situation *is,
@@ -415,22 +427,30 @@ static bool skips_some_check(const struct reading *r, uint32_t region) {
 static void read_promotion(const struct reading *r, struct situation *is) {
     const struct step *runbook = execution_find_step(&r->s->execution, STEP_BEFORE_SWITCH);
     struct move_facts *move = &is->move;
-    if (runbook == NULL || runbook->attempts == 0 || r->spec->database_count == 0 ||
-        !r->databases.is_read) {
+    if (runbook == NULL || runbook->attempts == 0 || r->spec->database_count == 0) {
+        return;
+    }
+    /* A missing reading, as just after an election, must not release a move that was held. */
+    is->has_old_primary = has_role(r, is->users, DATABASE_UNREAD) && move->to != is->users &&
+                          r->s->ruling.epoch == move->epoch && r->s->ruling.has_old_primary;
+    if (!r->databases.is_read) {
         return;
     }
     uint64_t loss_ms = service_databases_loss_ms(&r->databases, move->to);
     uint32_t others = ~region_bit(move->to);
     move->has_run = true;
     move->loss_ms = loss_ms < RULING_LOSS_UNKNOWN ? loss_ms : RULING_LOSS_UNKNOWN;
-    move->has_other_primary = (service_databases_primaries(&r->databases, 0) & others) != 0;
-    if (move->asks || step_is_ended(runbook->phase)) {
-        uint64_t index = before_switch_end_index(r->state, r->service);
-        uint32_t kept = service_databases_primaries(&r->databases, index) & others;
-        move->keeps_other_primary = kept != 0;
-        move->has_left_primaries =
-            service_databases_stay_in(&r->databases, is->users, move->to, index);
-        is->has_old_primary = (kept & region_bit(is->users)) != 0;
+    move->other_primaries = service_databases_primaries(&r->databases, 0) & others;
+    if (!move->asks && !step_is_ended(runbook->phase)) {
+        return;
+    }
+    uint64_t index = before_switch_end_index(r->state, r->service);
+    uint32_t kept = service_databases_primaries(&r->databases, index) & others;
+    move->keeps_other_primary = kept != 0;
+    move->has_left_primaries = service_databases_stay_in(&r->databases, is->users, move->to, index);
+    /* Below that level, no person could take the service back from a move that is held. */
+    if (state_has(r->state, FEATURE_OLD_PRIMARIES) && (kept & region_bit(is->users)) != 0) {
+        is->has_old_primary = true;
     }
 }
 
@@ -585,8 +605,8 @@ static void read_situation(const struct state *state, const struct policy_input 
     for (uint32_t i = 0; i < ret->order_count; i++) {
         ret->regions[ret->order[i]] = read_region(&r, ret, ret->order[i]);
     }
-    if (ret->url_works) {
-        ret->regions[ret->users].errors_percent = 0; /* a wrong check says nothing about errors */
+    if (ret->url_works && !ret->had_errors) {
+        ret->regions[ret->users].errors_percent = WRONG_CHECK_ERRORS_PERCENT;
     }
 }
 

@@ -48,7 +48,10 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
                 region_name(facts->state, wanted), why);
     struct decision decision;
     if (move_has_way_back(s) && decision_find(facts, service, &decision)) {
-        concern_say(concern->text, ". A failover brings the service back");
+        concern_say(concern->text, wanted == s->execution.to
+                                       ? ". If DNS can't follow, stop nothing, but go back, and "
+                                         "lose the new region's writes"
+                                       : ". A failover takes the service back");
         concern_advise(concern, decision.command);
     }
 }

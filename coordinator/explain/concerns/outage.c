@@ -140,6 +140,11 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
                                   struct concern *concern, char details[CONCERN_TEXT_SIZE]) {
     const char *name = outage_service_name(facts, outage);
     char why[CONCERN_TEXT_SIZE] = "";
+    struct decision decision;
+    bool has_decision = !outage->is_alone && decision_find(facts, outage->service, &decision);
+    if (has_decision) { /* it comes first, because the end of a long sentence is cut */
+        concern_say(why, "%s; ", decision.why);
+    }
     (void)outage_say_why(facts, outage, why);
     /* The replica set may have lost its majority. Don't report that while the confirm window is
      * still running, because the set may yet elect a primary by itself. */
@@ -153,7 +158,7 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
         concern_advise(concern, outage->is_alone ? ADVICE(nodes) : ADVICE(explain, name));
     }
     char doubt[CONCERN_TEXT_SIZE] = "";
-    if (outage_say_doubt(facts, outage->service, doubt)) {
+    if (!has_decision && outage_say_doubt(facts, outage->service, doubt)) {
         concern_say(why, "; %s", doubt);
     }
     bool have_failed = held_move_have_standbys_failed(facts->state, outage->service);
@@ -166,9 +171,7 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
     const char *purpose = moves              ? "To move it"
                           : outage->is_alone ? "The silent nodes"
                                              : "The choices";
-    struct decision decision;
-    if (!outage->is_alone && decision_find(facts, outage->service, &decision)) {
-        concern_say(why, "; %s", decision.why);
+    if (has_decision) {
         concern_advise(concern, decision.command);
         purpose = decision.opening;
     }

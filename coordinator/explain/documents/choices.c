@@ -391,15 +391,17 @@ json_t *story_choices(const struct story *story) {
     if (!wants_move || has_set_choices) {
         return choices;
     }
-    char doubt[CONCERN_TEXT_SIZE] = "";
-    if (outage_say_doubt(story->facts, story->service, doubt)) {
-        document_append(choices, document_text(doubt));
-    }
     struct decision decision;
     if (story->asked == NULL && decision_find(story->facts, story->service, &decision)) {
         document_append(choices, document_text(decision.why));
         document_offer(choices, decision.purpose, decision.command);
-    } else if (story->asked == NULL && story->is_down && story->outage.of_errors) {
+        return choices;
+    }
+    char doubt[CONCERN_TEXT_SIZE] = "";
+    if (outage_say_doubt(story->facts, story->service, doubt)) {
+        document_append(choices, document_text(doubt));
+    }
+    if (story->asked == NULL && story->is_down && story->outage.of_errors) {
         offer_switchovers(story, choices);
     } else {
         offer_failovers(story, choices);

@@ -5,6 +5,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "base/advice.h"
 #include "base/text.h"
@@ -590,6 +591,12 @@ static void describe_decision(const struct course_context *context) {
     struct decision decision;
     if (!decision_find(context->facts, context->service, &decision)) {
         return;
+    }
+    bool is_held = context->ruling != NULL && context->ruling->reason == REASON_NEW_WRITES;
+    if (decision.kind == DECISION_WAY_BACK && is_held) {
+        (void)snprintf(course->why, sizeof course->why, "both regions may have new writes");
+        (void)snprintf(course->next, sizeof course->next,
+                       "A person must decide. The move goes on only if you stop the old primary");
     }
     bool awaits_answer = course->wait == COURSE_PAUSE || course->wait >= COURSE_GATE;
     if (decision.kind == DECISION_WAY_BACK || !awaits_answer) {

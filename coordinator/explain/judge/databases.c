@@ -110,7 +110,8 @@ bool databases_may_have_lost(const struct move *move, uint64_t *ret_ms) {
     if (!has_effect || !databases_may_lose(move->kind, move->gates, ret_ms)) {
         return false;
     }
-    if (move->ruled_loss_ms > *ret_ms) {
+    /* An undo keeps the writes that the old primary has taken since the decision. */
+    if (move->ending != ENDING_UNDONE && move->ruled_loss_ms > *ret_ms) {
         *ret_ms = move->ruled_loss_ms == RULING_LOSS_UNKNOWN ? UINT64_MAX : move->ruled_loss_ms;
     }
     return true;

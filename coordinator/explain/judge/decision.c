@@ -50,25 +50,27 @@ static bool find_url_decision(const struct facts *facts, uint32_t service, struc
 
 /* --- the lag can't be measured again --- */
 
-/* If the database has no primary and fails the gate replication_lag in the region `to`, appends
- * what is known of the lag, and returns true. */
-static bool say_last_lag(const struct facts *facts, const struct service_database *database,
-                         uint32_t active, uint32_t to, char text[CONCERN_TEXT_SIZE]) {
-    const struct gate_reading *lag = &database->regions[to].lag;
-    bool is_silent = database->regions[active].role == DATABASE_UNKNOWN && database->primaries == 0;
-    if (database->kind != DATABASE_KIND_WATCHED || !is_silent || lag->result != GATE_FAIL) {
-        return false;
-    }
-    const char *there = region_name(facts->state, to);
-    concern_say(text, "unless %s returns, a person must decide: ", database->name);
-    if (lag->value == UINT64_MAX) {
-        concern_say(text, "the lag of %s is unknown, so a failover may lose any amount of writes",
+/* Whether the database has no primary, and fails the gate replication_lag in the region `to`. */
+static bool is_unmeasurable(const struct service_database *database, uint32_t active, uint32_t to) {
+    bool lacks_primary =
+        database->primaries == 0 && database->regions[active].role != DATABASE_UNREAD;
+    return database->kind == DATABASE_KIND_WATCHED && lacks_primary &&
+           database->regions[to].lag.result == GATE_FAIL;
+}
+
+static void say_last_lag(const struct service_databases *databases, uint32_t database, uint32_t to,
+                         const char *there, char text[CONCERN_TEXT_SIZE]) {
+    uint64_t loss_ms = service_databases_loss_ms(databases, to);
+    concern_say(text, "unless %s returns, a person must decide: ", databases->each[database].name);
+    if (loss_ms == UINT64_MAX) {
+        concern_say(text, "a lag in %s is unknown, so a failover may lose any amount of writes",
                     there);
-        return true;
+        return;
     }
-    concern_say(text, "the last lag of %s was %s, and a failover may lose up to %s of writes",
-                there, DURATION_OF(lag->value), DURATION_OF(database_loss_ms(lag) + 999));
-    return true;
+    const uint64_t rounded_up_ms = loss_ms + 999;
+    concern_say(text, "the last lag in %s was %s, and a failover may lose up to %s of writes",
+                there, DURATION_OF(databases->each[database].regions[to].lag.value),
+                DURATION_OF(rounded_up_ms));
 }
 
 /* Returns the standby that only its unmeasurable lag rules out, or NONE_INDEX. */
@@ -82,7 +84,8 @@ static uint32_t find_unmeasured_standby(const struct facts *facts, uint32_t serv
     facts_view_databases(facts, service, &databases);
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         for (uint32_t d = 0; s->ruling.regions[r].lack == REASON_LAG && d < databases.count; d++) {
-            if (say_last_lag(facts, &databases.each[d], s->active, r, why)) {
+            if (is_unmeasurable(&databases.each[d], s->active, r)) {
+                say_last_lag(&databases, d, r, region_name(facts->state, r), why);
                 return r;
             }
         }
@@ -120,7 +123,7 @@ static bool find_way_back(const struct facts *facts, uint32_t service, struct de
 uint32_t decision_primary_to_keep(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    if (move_has_way_back(s) || ending_suggests_return(state, service)) {
+    if (ending_suggests_return(state, service)) {
         return move_users_region(s);
     }
     if (!execution_is_moving(execution) || !execution_kind_moves(execution->kind)) {

@@ -253,9 +253,11 @@ static struct sight look_as_user(const struct facts *facts, uint32_t service,
     }
     struct sight request =
         look_at_request(facts, &facts->state->services[service].outage, &served, memory);
-    /* A request that went through a resolver or a CDN hasn't asked each name server. */
+    /* A request that went through a resolver or a CDN hasn't asked each name server, and a request
+     * for one name says nothing about the records in another zone. */
     const struct dns_facts dns = dns_find_facts(facts, service);
-    bool has_asked_servers = dns.way.result == WAY_OFF || dns.way.result == WAY_THROUGH;
+    bool has_asked_servers = (dns.way.result == WAY_OFF || dns.way.result == WAY_THROUGH) &&
+                             facts->state->spec.services[service].zone_count < 2;
     bool names_decide =
         request.result == SIGHT_NONE ||
         (names.result == SIGHT_UNSERVED && (request.result == SIGHT_PENDING || !has_asked_servers));

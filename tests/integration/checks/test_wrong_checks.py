@@ -1,6 +1,8 @@
 """A health check that is wrong: `spec apply` warns of it, and a working `public_url` keeps the users where they are."""
 
+import concurrent.futures
 import json
+import socket
 
 import noctua
 import pytest
@@ -41,6 +43,17 @@ def test_only_the_active_region_is_tried(group):
     closed = f"http://127.0.0.1:{noctua.free_ports(1)[0]}/"
     assert "fails" not in apply(group, group.spec_text(urls={WEST: closed}), "--dry-run")
     assert f"{WARNING} (refused)" in apply(group, group.spec_text(urls={EAST: closed}), "--dry-run")
+
+
+@pytest.mark.slow
+def test_two_specs_with_a_check_that_hangs_both_get_the_warning(group, tmp_path):
+    with socket.create_server(("127.0.0.1", 0)) as hanging, concurrent.futures.ThreadPoolExecutor() as pool:
+        text = group.spec_text(mode="observe", urls={EAST: f"http://127.0.0.1:{hanging.getsockname()[1]}/"})
+        (tmp_path / "spec.yaml").write_text(text.replace("timeout: 150ms", "timeout: 10s"))
+        runs = [pool.submit(group.ctl, "spec", "apply", tmp_path / "spec.yaml", "--dry-run") for _ in range(2)]
+        for run in runs:
+            assert f"{WARNING} (no answer within 3s)" in run.result().stdout
+        assert f"{WARNING} (no answer within 3s)" in group.ctl("spec", "apply", tmp_path / "spec.yaml").stdout
 
 
 def test_a_person_who_may_not_apply_a_spec_cannot_make_a_node_send_requests(group, receiver):

@@ -80,10 +80,10 @@ static void judge_end_of_outage(struct sim *sim, const struct state *state, uint
         sim_broken(sim, NOT_EARLY, "%s: %s has been down for %.0f s", ended->service, ended->active,
                    (double)down_us / 1e6);
     }
-    /* A request for `public_url` speaks only for the users of its record, in the first zone. */
-    uint32_t zone_count = ended->proof == OUTAGE_PROOF_REQUEST ? 1 : sim->zone_count;
-    for (uint32_t z = 0; z < zone_count; z++) {
-        if (ended->proof > OUTAGE_PROOF_LACKING) {
+    for (uint32_t z = 0; z < sim->zone_count; z++) {
+        /* A request for `public_url` verifies only its record, which is in the first zone. */
+        if (ended->proof > OUTAGE_PROOF_LACKING &&
+            (z == 0 || ended->proof != OUTAGE_PROOF_REQUEST)) {
             judge_verified_zone(sim, s, z, ended);
         } else if (kept->zones[z].is_left_behind && !spec_has_latch(&state->spec.services[s])) {
             /* Only a latch is taken on trust: Route 53's checkers follow it later. */

@@ -332,6 +332,26 @@ TEST(test_users_who_write_at_home_again_stay_there, PLAY) {
     assert_int_equal(group_execution(group)->to, EAST);
 }
 
+TEST(test_the_switch_waits_for_the_next_reading_of_a_primary_that_is_back, PLAY) {
+    struct group *group = promote_west(false);
+    group->database[EAST] = primary; /* read before the runbook ended */
+    play_vote(group, EAST, OPINION_UP);
+    assert_false(play_lead(group, 2));
+    assert_int_equal(group_service(group)->ruling.allowance, ALLOW_CUT_OVER);
+    group->database[EAST] = standby;
+    assert_false(play_lead(group, 1));
+    assert_int_equal(group_service(group)->ruling.allowance, ALLOW_ALL);
+}
+
+TEST(test_a_missing_reading_does_not_release_the_move, PLAY) {
+    struct group *group = promote_west(false);
+    return_as_primary(group);
+    assert_false(play_lead(group, 2));
+    memset(group->database, 0, sizeof group->database);
+    assert_false(play_lead(group, 2));
+    assert_int_equal(group_service(group)->ruling.reason, REASON_NEW_WRITES);
+}
+
 TEST(test_if_home_dies_again_the_loss_is_unknown, PLAY) {
     struct group *group = promote_west(false);
     return_as_primary(group);

@@ -93,7 +93,7 @@ TEST(test_one_node_outside_the_region_is_enough, PLAY) {
     group->reports[2]->opinions[0][EAST].errors_percent = 100;
     report_url(group, 1, false);
     assert_true(read_facts(group).url_works);
-    assert_int_equal(read_facts(group).regions[EAST].errors_percent, 0);
+    assert_int_equal(read_facts(group).regions[EAST].errors_percent, 30);
     report_url(group, 2, false);
     assert_false(read_facts(group).url_works);
 }
@@ -115,6 +115,10 @@ TEST(test_the_url_counts_only_while_the_database_answers, PLAY) {
     group->database[EAST].role = DATABASE_PRIMARY;
     assert_false(play_lead(group, 1));
     assert_true(group_service(group)->ruling.url_works);
+    group->database[EAST] =
+        (struct database_reading){.role = DATABASE_CHANGING, .obstacle = "stopped"};
+    assert_false(play_lead(group, 1));
+    assert_false(group_service(group)->ruling.url_works);
     group->database[EAST].role = DATABASE_UNKNOWN;
     assert_false(play_lead(group, 1));
     assert_false(group_service(group)->ruling.url_works);

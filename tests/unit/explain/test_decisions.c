@@ -87,10 +87,11 @@ TEST(test_a_lag_that_cannot_be_measured_again_needs_a_person, SHOWN) {
     group.database[WEST].lag_age_ms = 41000;
     pass(east_down, 60);
     expect_page(ALARM_BLOCKED, "can at any moment"); /* the primary still answers */
-    group.database[EAST] = unknown;
+    group.database[EAST] =
+        (struct database_reading){.role = DATABASE_CHANGING, .obstacle = "stopped"};
     pass(east_down, 1);
     expect_page(ALARM_BLOCKED, "does not move by itself: ");
-    expect_part(page, "a person must decide: the last lag of us-west-2 was 200ms, and a failover "
+    expect_part(page, "a person must decide: the last lag in us-west-2 was 200ms, and a failover "
                       "may lose up to 4");
     expect_part(
         page,
@@ -119,11 +120,23 @@ TEST(test_every_page_names_the_way_back_after_the_switch, SHOWN) {
     carry_on_until(STEP_DNS);
     return_as_primary(false);
     stalled_ms = 60000;
-    expect_page(ALARM_TWO_PRIMARIES, "Keep the one in us-east-1, where the users are");
+    expect_page(ALARM_TWO_PRIMARIES, "Keep the one in us-west-2, where the service is moving");
     expect_part(page, GO_BACK);
     expect_page(ALARM_MOVE_STOPPED, GO_BACK);
     explain();
     expect_text("choices.0", "go back, and lose what the new region has written: " GO_BACK);
+}
+
+TEST(test_without_a_lease_a_move_that_has_switched_waits_for_a_person, SHOWN) {
+    watch_ledger();
+    group.state->spec.services[0].policy.lease_ms = 0;
+    promote_west();
+    carry_on_until(STEP_DNS);
+    return_as_primary(false);
+    pass(all_up, 40);
+    expect_page(ALARM_TWO_PRIMARIES, "Keep the one in us-east-1, where the users are");
+    expect_page(ALARM_BLOCKED, "The move goes on only if you stop the old primary");
+    expect_part(page, GO_BACK);
 }
 
 TEST(test_the_primary_to_keep_is_where_the_rule_wants_the_service, SHOWN) {

@@ -96,9 +96,11 @@ struct move_facts {
      * only primary in the users' region. Always false without watched databases. */
     bool has_left_primaries;
     bool has_run; /* `before_switch` has begun, and there are readings of watched databases */
-    /* A watched database is read as primary outside the destination. The second field counts only
-     * readings that began after `before_switch` had ended. */
-    bool has_other_primary, keeps_other_primary;
+    /* The regions other than the destination, as a bitmask, in which a watched database is read as
+     * primary. `keeps_other_primary` says that such a reading began after `before_switch` had
+     * ended. */
+    uint32_t other_primaries;
+    bool keeps_other_primary;
     /* The span of the watched databases' writes that a promotion of the destination would lose now.
      * It is RULING_LOSS_UNKNOWN without a lag, and is set only with `has_run`. */
     uint64_t loss_ms;

@@ -88,9 +88,9 @@ struct operator_calls {
     bool (*try_messages)(void *context, const char *service, operator_tried_cb callback,
                          void *callback_context);
     /* As check_trials_begin (probe/check_trial.h). May be NULL. */
-    bool (*try_checks)(void *context, const struct spec *spec,
-                       void (*callback)(void *context, const char *warning),
-                       void *callback_context);
+    enum error_code (*try_checks)(void *context, const struct spec *spec,
+                                  void (*callback)(void *context, const char *warning),
+                                  void *callback_context);
     /* As alarms_test (notify/alarms.h). */
     uint32_t (*test_alarm)(void *context, const char *actor, uint64_t for_ms,
                            struct receiver_answer answers[ALARM_ANSWER_MAX]);

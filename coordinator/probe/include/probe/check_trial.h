@@ -10,6 +10,8 @@
 
 /* The longest time that a trial may delay `spec apply`. */
 #define CHECK_TRIAL_MS 3000
+/* While a trial takes long, noctuactl sends its request through other nodes too. */
+#define CHECK_TRIAL_MAX (2 * NODE_MAX)
 
 /* `warning` is "" if every check has passed, and is valid only during the call. */
 typedef void (*check_trial_cb)(void *context, const char *warning);
@@ -19,17 +21,18 @@ struct check_trials {
     uv_loop_t *loop;
     const struct entropy *entropy;
     const struct observer *observer;
-    struct check_trial *open; /* the one trial that is under way, or NULL */
-    /* Who waits in check_trials_close for that trial's end. */
+    struct check_trial *open[CHECK_TRIAL_MAX]; /* NULL in each free place */
+    /* Who waits in check_trials_close for the trials' ends. */
     void (*on_closed)(void *context);
     void *closed_context;
 };
 
-/* Begins a trial, and calls `callback` later. Returns false, without a callback, if the spec has no
- * new or changed check, if another trial is under way, or if memory is short. */
-bool check_trials_begin(struct check_trials *trials, const struct spec *spec,
-                        check_trial_cb callback, void *context);
-/* Ends the open trial without a warning, and calls `on_closed` once its handles are closed. */
+/* Begins a trial, and calls `callback` later. After an error there is no callback:
+ * ERROR_UNAVAILABLE if too many trials are under way, and ERROR_NOT_FOUND if the spec has no new or
+ * changed check, or memory is short. */
+enum error_code check_trials_begin(struct check_trials *trials, const struct spec *spec,
+                                   check_trial_cb callback, void *context);
+/* Ends the open trials without a warning, and calls `on_closed` once their handles are closed. */
 void check_trials_close(struct check_trials *trials, void (*on_closed)(void *context),
                         void *context);
 
