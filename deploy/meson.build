@@ -26,6 +26,7 @@ install_data(
   'examples/nginx.conf',
   'examples/noctuad.yaml',
   'examples/nocturnal.yaml',
+  'examples/worker.service',
   'kubernetes/rbac.yaml',
   'prometheus/alerts.yml',
   install_dir: manual_dir / 'examples',

@@ -1,16 +1,14 @@
 /* Starts the command when enough of the lease is left, and stops it before the lease ends.
  *
- * There are two processes. The first only passes signals on to its child, the keeper, which does
- * the work. If one of the two is killed, the other kills the command. */
-#include <fcntl.h>
+ * There are two processes. The first only passes signals on to its child, the keeper, and speaks to
+ * systemd. The keeper does the work. If one of the two is killed, the other kills the command. */
 #include <inttypes.h>
-#include <pthread.h>
-#include <stdarg.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
-#include <time.h>
+#include <sys/signalfd.h>
 #include <unistd.h>
 
 #include "hold.h"
@@ -18,59 +16,57 @@
 #define KILLS_BEFORE_MS 1000 /* before the lease ends */
 #define ONCE_WAITS_MS 5000
 #define TELLS_AFTER_MS 1500 /* most waits at the start are shorter */
+/* In an emergency, the nodes get this long to show that they have a quorum after all. */
+#define EMERGENCY_WAITS_MS 3000
+#define WARNS_EVERY_MS 60000
 #define STILL_RUNS (-1)
 
 struct keeper {
     struct hold_options options;
-    sigset_t signals, first_mask;
-    pid_t parent;
-    bool is_to_end; /* a signal has asked for that */
-    bool has_run;   /* so the options were right, and a corrected spec will make them right again */
+    sigset_t first_mask;
+    struct signals signals;
+    pid_t parent, parent_group;
+    bool has_run; /* so the options were right, and a corrected spec will make them right again */
+    bool is_emergency; /* the command may run without the lease; once false, it stays so */
+    uint64_t warned_ms;
 };
 
-/* --- the log: a thread writes it, because standard error may block --- */
-
-static int log_pipe[2];
-
-__attribute__((format(printf, 1, 2))) static void say(const char *format, ...) {
-    char text[2 * HOLD_TEXT_SIZE];
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(text, sizeof text, format, arguments);
-    va_end(arguments);
-    (void)dprintf(log_pipe[1], "noctua-hold: %s\n", text);
+static bool is_parent_alive(const struct keeper *keeper) {
+    return getppid() == keeper->parent;
 }
 
-static void *write_log(void *unused) {
-    char bytes[4096];
-    for (ssize_t count; (count = read(log_pipe[0], bytes, sizeof bytes)) > 0;) {
-        (void)!write(STDERR_FILENO, bytes, (size_t)count);
+/* Reads what the nodes have said, and ends an emergency when a quorum speaks again. */
+static struct lease read_lease(struct keeper *keeper) {
+    struct lease lease = nodes_read_lease();
+    if (keeper->is_emergency && lease.has_quorum) {
+        keeper->is_emergency = false;
+        say("the nodes have a quorum, and name %s region as active, so the lease counts. Remove "
+            "the variable " HOLD_EMERGENCY_VARIABLE,
+            lease.is_elsewhere ? "another" : "this");
     }
-    return unused;
+    return lease;
 }
 
-/* --- the keeper --- */
-
-/* Waits for a moment, and returns a signal that the command should get, or 0. */
-static int pause_briefly(struct keeper *keeper) {
-    int number = sigtimedwait(&keeper->signals, NULL, &(struct timespec){.tv_nsec = 50000000});
-    keeper->is_to_end |= number == SIGTERM || number == SIGINT || number == SIGQUIT;
-    return number <= 0 || number == SIGCHLD || number == SIGPIPE ? 0 : number;
-}
+/* --- waiting for the lease --- */
 
 /* Returns STILL_RUNS when the command may start, and otherwise the exit status. */
 static int await_lease(struct keeper *keeper, struct lease *ret) {
     const struct hold_options *options = &keeper->options;
     char told[HOLD_TEXT_SIZE] = "";
-    for (uint64_t began_ms = now_ms(); !keeper->is_to_end && getppid() == keeper->parent;
-         (void)pause_briefly(keeper)) {
-        *ret = nodes_read_lease();
+    for (uint64_t began_ms = now_ms(); !keeper->signals.asks_to_end && is_parent_alive(keeper);
+         signals_pause(&keeper->signals)) {
+        signals_pass_on(&keeper->signals, NULL);
+        *ret = read_lease(keeper);
         uint64_t now = now_ms();
         if (ret->is_mistaken && !keeper->has_run) {
             say("%s", ret->trouble);
             return HOLD_EXIT_USAGE;
         }
         if (ret->until_ms > now + options->grace_ms + HOLD_START_MARGIN_MS) {
+            keeper->is_emergency = false;
+            return STILL_RUNS;
+        }
+        if (keeper->is_emergency && now - began_ms >= EMERGENCY_WAITS_MS) {
             return STILL_RUNS;
         }
         if (options->is_once && now - began_ms >= ONCE_WAITS_MS) {
@@ -82,70 +78,126 @@ static int await_lease(struct keeper *keeper, struct lease *ret) {
             strcmp(told, ret->trouble) != 0) {
             say("%s waits for the lease of %s (%s)", options->region, options->service,
                 ret->trouble);
+            systemd_tell_waiting(ret->trouble);
             memcpy(told, ret->trouble, sizeof told);
         }
     }
     return options->is_once ? HOLD_EXIT_NOT_DONE : EXIT_SUCCESS;
 }
 
+/* --- running the command --- */
+
+/* One start of the command. */
+struct run {
+    struct family family;
+    int status;       /* of the main process, or STILL_RUNS */
+    uint64_t kill_ms; /* set with SIGTERM, and kept even if the lease is renewed after all */
+    bool was_stopped; /* by the keeper, because of the lease */
+    bool lacks_lease; /* it was started in an emergency */
+};
+
+static void warn_of_emergency(struct keeper *keeper) {
+    if (keeper->warned_ms == 0 || now_ms() >= keeper->warned_ms + WARNS_EVERY_MS) {
+        keeper->warned_ms = now_ms();
+        say("WARNING: %.100s runs WITHOUT the lease, because " HOLD_EMERGENCY_VARIABLE
+            " names %s. Nothing keeps another region from running it too",
+            keeper->options.command[0], keeper->options.region);
+    }
+}
+
+/* Returns when the command must be gone, if it is time to stop it, and otherwise 0. A command that
+ * began in an emergency is stopped even if its region is active, so that it gets its epoch. */
+static uint64_t find_deadline_ms(struct keeper *keeper, const struct run *run,
+                                 const struct lease *lease) {
+    uint64_t grace_end_ms = now_ms() + keeper->options.grace_ms;
+    if (run->lacks_lease) {
+        return keeper->is_emergency ? 0 : grace_end_ms;
+    }
+    bool is_ending = lease->until_ms <= grace_end_ms + KILLS_BEFORE_MS;
+    return is_ending ? lease->until_ms - KILLS_BEFORE_MS : 0;
+}
+
+static void begin_to_stop_if_due(struct keeper *keeper, struct run *run) {
+    struct lease lease = read_lease(keeper);
+    uint64_t deadline_ms = find_deadline_ms(keeper, run, &lease);
+    if (run->status != STILL_RUNS) {
+        /* Processes that the command leaves behind get the grace too. */
+        run->kill_ms = deadline_ms != 0 ? deadline_ms : now_ms() + keeper->options.grace_ms;
+    } else if (deadline_ms != 0) {
+        run->kill_ms = deadline_ms;
+        run->was_stopped = true;
+        systemd_tell_stopping();
+        (keeper->options.signals_group ? family_stop_group : family_stop_worker)(&run->family);
+        if (run->lacks_lease) {
+            say("the emergency is over: sent SIGTERM");
+        } else {
+            say("the lease is ending (%s): sent SIGTERM", lease.trouble);
+        }
+    }
+}
+
+/* Returns when all processes have ended, or must be killed. */
+static void watch_command(struct keeper *keeper, struct run *run) {
+    while (family_reap(run->family.main, &run->status) && is_parent_alive(keeper)) {
+        if (run->kill_ms == 0) {
+            begin_to_stop_if_due(keeper, run);
+        }
+        if (run->status != STILL_RUNS) {
+            (keeper->options.signals_group ? family_stop_group : family_stop_orphans)(&run->family);
+        }
+        if (run->kill_ms != 0 && now_ms() >= run->kill_ms) {
+            return;
+        }
+        if (run->lacks_lease && keeper->is_emergency) {
+            warn_of_emergency(keeper);
+        }
+        signals_pause(&keeper->signals);
+        signals_pass_on(&keeper->signals, &run->family);
+        if (run->status == STILL_RUNS) {
+            terminal_attend(keeper->parent_group, run->family.main);
+        }
+    }
+}
+
 /* Returns the command's exit status, or STILL_RUNS if it was stopped and may be started again. */
 static int run_command(struct keeper *keeper, uint64_t epoch) {
     const struct hold_options *options = &keeper->options;
-    int status = STILL_RUNS;
-    uint64_t kill_ms = 0; /* set with SIGTERM, and kept even if the lease is renewed after all */
-    bool was_stopped = false;
+    struct run run = {.status = STILL_RUNS, .lacks_lease = keeper->is_emergency};
     keeper->has_run = true;
-    say("%s holds the lease in epoch %" PRIu64 ": starting %.100s", options->region, epoch,
-        options->command[0]);
-    pid_t main = family_start(options->command, epoch, &keeper->first_mask);
+    if (run.lacks_lease) {
+        warn_of_emergency(keeper);
+    } else {
+        say("%s holds the lease in epoch %" PRIu64 ": starting %.100s", options->region, epoch,
+            options->command[0]);
+    }
+    systemd_tell_running();
+    pid_t main = run.family.main = family_start(options->command, epoch, &keeper->first_mask);
     if (main < 0) {
         say("can't start a process");
         return EXIT_FAILURE;
     }
-    while (family_reap(main, &status) && getppid() == keeper->parent &&
-           (kill_ms == 0 || now_ms() < kill_ms)) {
-        struct lease lease = nodes_read_lease();
-        uint64_t grace_end_ms = now_ms() + options->grace_ms;
-        bool is_ending = lease.until_ms <= grace_end_ms + KILLS_BEFORE_MS;
-        /* Processes that the command leaves behind get the grace too. */
-        if (kill_ms == 0 && (is_ending || status != STILL_RUNS)) {
-            kill_ms = is_ending ? lease.until_ms - KILLS_BEFORE_MS : grace_end_ms;
-            was_stopped = status == STILL_RUNS;
-            (void)kill(-main, SIGTERM);
-            if (was_stopped) {
-                say("the lease is ending (%s): sent SIGTERM", lease.trouble);
-            }
-            continue;
-        }
-        int number = pause_briefly(keeper);
-        if (number != 0 && status == STILL_RUNS) {
-            (void)kill(main, number);
-            /* Reading the terminal may have stopped the command. */
-            (void)kill(-main, keeper->is_to_end ? SIGCONT : 0);
-        }
-    }
-    bool has_ended = !family_reap(main, &status);
-    if (!family_kill(main, &status)) {
+    watch_command(keeper, &run);
+    bool has_ended = !family_reap(main, &run.status);
+    bool is_gone = family_kill(main, &run.status);
+    terminal_take_back(keeper->parent_group, main);
+    if (!is_gone) {
         /* The end of a container, or of a unit of systemd, ends all of its processes. */
         say("a process of the command survives SIGKILL, and may work without the lease: giving up");
         return EXIT_FAILURE;
     }
-    say("the command has ended with status %d%s", status,
+    say("the command has ended with status %d%s", run.status,
         has_ended ? "" : "; SIGKILL ended the rest");
-    if (was_stopped && options->is_once) {
+    if (run.was_stopped && options->is_once) {
         return HOLD_EXIT_NOT_DONE;
     }
-    return !was_stopped || keeper->is_to_end ? status : STILL_RUNS;
+    return !run.was_stopped || keeper->signals.asks_to_end ? run.status : STILL_RUNS;
 }
 
 static int keep(struct keeper *keeper) {
-    pthread_t writer;
     /* In a group of its own, the keeper gets a terminal's signals only once, from its parent. Under
      * another name, it survives `pkill noctua-hold`. */
     if (setpgid(0, 0) != 0 || prctl(PR_SET_NAME, "hold-keeper") != 0 ||
-        prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || pipe2(log_pipe, O_CLOEXEC) != 0 ||
-        fcntl(log_pipe[1], F_SETFL, O_NONBLOCK) != 0 ||
-        pthread_create(&writer, NULL, write_log, NULL) != 0) {
+        prctl(PR_SET_CHILD_SUBREAPER, 1) != 0 || !log_start()) {
         perror("noctua-hold: can't start");
         return EXIT_FAILURE;
     }
@@ -156,20 +208,43 @@ static int keep(struct keeper *keeper) {
         status = await_lease(keeper, &lease);
         status = status != STILL_RUNS ? status : run_command(keeper, lease.epoch);
     }
-    (void)close(log_pipe[1]);
-    (void)pthread_timedjoin_np(writer, NULL, &(struct timespec){.tv_sec = time(NULL) + 2});
+    log_finish();
     return status;
+}
+
+/* --- the first process --- */
+
+/* Returns the keeper's exit status. `notifications` is the result of systemd_open. */
+static int attend_keeper(pid_t keeper, int signals, int notifications) {
+    int status = STILL_RUNS;
+    while (family_reap(keeper, &status) && status == STILL_RUNS) {
+        struct pollfd inputs[] = {{.fd = signals, .events = POLLIN},
+                                  {.fd = notifications, .events = POLLIN}};
+        struct signalfd_siginfo info;
+        (void)poll(inputs, sizeof inputs / sizeof inputs[0], systemd_relay());
+        if (read(signals, &info, sizeof info) == (ssize_t)sizeof info &&
+            info.ssi_signo != SIGCHLD) {
+            signals_hand_to_keeper(keeper, (int)info.ssi_signo);
+        }
+    }
+    return family_kill(keeper, &status) ? status : EXIT_FAILURE;
 }
 
 int main(int argc, char **argv) {
     static struct keeper keeper;
+    sigset_t all;
     options_parse(argc, argv, &keeper.options);
     /* A supervisor may have left SIGCHLD ignored, and children would then leave no exit status. */
     (void)signal(SIGCHLD, SIG_DFL);
-    (void)sigfillset(&keeper.signals);
-    (void)sigprocmask(SIG_BLOCK, &keeper.signals, &keeper.first_mask);
+    (void)sigfillset(&all);
+    (void)sigprocmask(SIG_BLOCK, &all, &keeper.first_mask);
     keeper.parent = getpid();
-    pid_t child = prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 ? fork() : -1;
+    keeper.parent_group = getpgrp();
+    keeper.signals.supervisor = getppid();
+    keeper.is_emergency = keeper.options.is_emergency;
+    int notifications = systemd_open();
+    int signals = signalfd(-1, &all, SFD_CLOEXEC | SFD_NONBLOCK);
+    pid_t child = signals >= 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 ? fork() : -1;
     if (child == 0) {
         _exit(keep(&keeper));
     }
@@ -177,12 +252,5 @@ int main(int argc, char **argv) {
         perror("noctua-hold: can't start");
         return EXIT_FAILURE;
     }
-    int status = STILL_RUNS;
-    while (family_reap(child, &status) && status == STILL_RUNS) {
-        int number = sigwaitinfo(&keeper.signals, NULL);
-        if (number > 0 && number != SIGCHLD) {
-            (void)kill(child, number);
-        }
-    }
-    return family_kill(child, &status) ? status : EXIT_FAILURE;
+    return attend_keeper(child, signals, notifications);
 }

@@ -1,9 +1,7 @@
-/* Asks the nodes for the lease. Each node has a thread, so that a node or a name lookup that hangs
- * delays nothing else. No thread holds the mutex while it waits. */
+/* Asks the nodes for the lease. Each node has a thread, so that a node that hangs delays nothing
+ * else. No thread holds the mutex while it waits. */
 #include <errno.h>
 #include <inttypes.h>
-#include <netdb.h>
-#include <nss.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +18,6 @@
 #define FIRST_POLLS 5
 #define QUICK_POLL_EVERY_MS 200
 #define TIMEOUT_S 2 /* for connecting, and for each read */
-#define ANSWER_SIZE 2048
 
 /* What one node has answered last. */
 struct heard {
@@ -42,55 +39,67 @@ uint64_t now_ms(void) {
 }
 
 /* Returns a socket, or -1 and the reason. */
-static int connect_to(const struct hold_node *node, const char **ret_why) {
+static int connect_to(uint32_t node, const char **ret_why) {
     const struct timeval timeout = {.tv_sec = TIMEOUT_S};
-    struct addrinfo *addresses = NULL;
-    int code = getaddrinfo(node->host, node->port, &(struct addrinfo){.ai_socktype = SOCK_STREAM},
-                           &addresses);
-    if (code != 0) {
-        *ret_why = gai_strerror(code);
-        return -1;
-    }
-    int fd = -1;
-    for (const struct addrinfo *at = addresses; at != NULL && fd < 0; at = at->ai_next) {
-        fd = socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-        if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) != 0 ||
-            setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) != 0 ||
-            connect(fd, at->ai_addr, at->ai_addrlen) != 0) {
-            *ret_why = errno == EINPROGRESS ? "no connection in time" : strerrordesc_np(errno);
-            fd = fd < 0 ? fd : (close(fd), -1);
+    const struct addresses addresses = addresses_read(node);
+    *ret_why = addresses.trouble;
+    for (uint32_t i = 0; i < addresses.count; i++) {
+        int fd = socket(addresses.each[i].ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        if (fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) == 0 &&
+            setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) == 0 &&
+            connect(fd, (const struct sockaddr *)&addresses.each[i], addresses.sizes[i]) == 0) {
+            return fd;
+        }
+        *ret_why = errno == EINPROGRESS ? "no connection in time" : strerrordesc_np(errno);
+        if (fd >= 0) {
+            (void)close(fd);
         }
     }
-    freeaddrinfo(addresses);
-    return fd;
+    return -1;
+}
+
+/* A mesh or an ingress routes by the header Host, and may refuse HTTP/1.0. An answer from a cache
+ * would prolong the lease. Returns the request's length. */
+static size_t write_request(const struct hold_node *node, bool asks_lease, char text[ANSWER_SIZE]) {
+    char path[HOLD_TEXT_SIZE];
+    bool is_ipv6 = strchr(node->host, ':') != NULL;
+    bool has_port = strcmp(node->port, "80") != 0;
+    (void)snprintf(path, sizeof path,
+                   asks_lease ? "/services/%s/regions/%s/lease" : "/switch/%s/%s", options->service,
+                   options->region);
+    return (size_t)snprintf(text, ANSWER_SIZE,
+                            "GET %s HTTP/1.1\r\nHost: %s%s%s%s%s\r\nUser-Agent: noctua-hold\r\n"
+                            "Cache-Control: no-cache\r\nConnection: close\r\n\r\n",
+                            path, is_ipv6 ? "[" : "", node->host, is_ipv6 ? "]" : "",
+                            has_port ? ":" : "", has_port ? node->port : "");
 }
 
 /* Returns NULL, or why there is no answer. The clock is read before the request leaves. */
-static const char *ask(const struct hold_node *node, bool asks_lease, uint64_t *ret_asked_ms,
-                       struct answer *ret) {
+static const char *ask(uint32_t node, bool asks_lease, uint64_t *ret_asked_ms, struct answer *ret) {
     char text[ANSWER_SIZE];
-    const char *why = "no address";
+    const char *why = NULL;
     int fd = connect_to(node, &why);
     if (fd < 0) {
         return why;
     }
-    int length = snprintf(text, sizeof text,
-                          asks_lease ? "GET /services/%s/regions/%s/lease HTTP/1.0\r\n\r\n"
-                                     : "GET /switch/%s/%s HTTP/1.0\r\n\r\n",
-                          options->service, options->region);
+    size_t length = write_request(&options->nodes[node], asks_lease, text);
     *ret_asked_ms = now_ms();
-    ssize_t count = send(fd, text, (size_t)length, MSG_NOSIGNAL);
+    ssize_t count = send(fd, text, length, MSG_NOSIGNAL);
     size_t size_bytes = 0;
-    while (count > 0 &&
+    bool is_whole = false;
+    while (count > 0 && !is_whole &&
            (count = recv(fd, text + size_bytes, sizeof text - 1 - size_bytes, 0)) > 0) {
         size_bytes += (size_t)count;
+        text[size_bytes] = '\0';
+        is_whole = answer_parse(text, ret);
     }
+    bool is_late = count < 0 && size_bytes == 0 && errno == EAGAIN;
     (void)close(fd);
-    text[size_bytes] = '\0';
-    return answer_parse(text, ret) ? NULL
-           : count < 0 && size_bytes == 0 && errno == EAGAIN
-               ? "no answer in time"
-               : "no answer of Noctua's; is that the node's `listen.http`?";
+    if (is_whole) {
+        return NULL;
+    }
+    return is_late ? "no answer in time"
+                   : "no answer of Noctua's; is that the node's `listen.http`?";
 }
 
 /* Returns true, and the reason, if the answer shows that these options can never work. A node
@@ -121,18 +130,24 @@ static bool poll_once(struct heard *slot) {
     struct heard now = {.node = slot->node, .kind = SILENT};
     struct answer answer = {0}, route = {0};
     uint64_t asked_ms = 0, unused_ms = 0;
-    const char *why = ask(now.node, true, &asked_ms, &answer);
+    uint32_t node = (uint32_t)(slot - heard);
+    const char *why = ask(node, true, &asked_ms, &answer);
+    if (why != NULL) {
+        addresses_doubt(node);
+    }
     if (why == NULL && find_mistake(&answer, now.trouble)) {
         now.kind = OBJECTS;
     } else {
         now.kind = why == NULL ? ANSWERS : SILENT;
-        (void)snprintf(now.trouble, sizeof now.trouble, "%.100s: %s", now.node->host,
+        (void)snprintf(now.trouble, sizeof now.trouble, "%.100s: %s%s", now.node->host,
                        why != NULL                ? why
                        : answer.expires_in_ms > 0 ? "no recent renewal"
-                                                  : answer.line);
+                                                  : answer.line,
+                       why == NULL && answer.is_stale ? ", and the node has no quorum" : "");
     }
-    if (options->is_once && why == NULL && answer.expires_in_ms == 0 &&
-        ask(now.node, false, &unused_ms, &route) == NULL && route.status == 200 && route.is_fresh) {
+    bool needs_route = options->is_emergency || (options->is_once && answer.expires_in_ms == 0);
+    if (needs_route && why == NULL && ask(node, false, &unused_ms, &route) == NULL &&
+        route.status == 200 && route.is_fresh) {
         now.keeps = strncmp(route.line, "KEEP-", strlen("KEEP-")) == 0;
         now.evicts = strncmp(route.line, "EVICT-", strlen("EVICT-")) == 0;
     }
@@ -159,15 +174,15 @@ static void *keep_polling(void *slot) {
 
 void nodes_start(const struct hold_options *given) {
     options = given;
-    /* These two sources are built in. Any other would be loaded from the container's libraries. */
-    (void)__nss_configure_lookup("hosts", "files dns");
-    for (uint32_t i = 0; i < options->node_count; i++) {
+    bool has_started = addresses_start(options);
+    for (uint32_t i = 0; has_started && i < options->node_count; i++) {
         pthread_t thread;
         heard[i] = (struct heard){.node = &options->nodes[i], .trouble = "no node has answered"};
-        if (pthread_create(&thread, NULL, keep_polling, &heard[i]) != 0) {
-            (void)fputs("noctua-hold: can't start a thread\n", stderr);
-            exit(EXIT_FAILURE);
-        }
+        has_started = pthread_create(&thread, NULL, keep_polling, &heard[i]) == 0;
+    }
+    if (!has_started) {
+        (void)fputs("noctua-hold: can't start a thread\n", stderr);
+        exit(EXIT_FAILURE);
     }
 }
 
@@ -184,6 +199,7 @@ struct lease nodes_read_lease(void) {
         telling = heard[i].kind > telling->kind ? &heard[i] : telling;
     }
     lease.is_elsewhere = evicts && !keeps;
+    lease.has_quorum = evicts || keeps;
     lease.is_mistaken = telling->kind == OBJECTS && !may_work;
     memcpy(lease.trouble, telling->trouble, sizeof lease.trouble);
     (void)pthread_mutex_unlock(&mutex);

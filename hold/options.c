@@ -17,8 +17,11 @@ static const char help[] =
     "  --node HOST[:PORT]  a node's HTTP port (7602); name several, so that one may restart\n"
     "  --region REGION     this region (default: $AWS_REGION)\n"
     "  --grace TIME        from SIGTERM to SIGKILL, such as 500ms, 10s or 1m (5s)\n"
-    "  --once              for cron jobs: wait only 5 s for the lease, and never start again\n\n"
+    "  --once              for cron jobs: wait only 5 s for the lease, and never start again\n"
+    "  --signal-group      send SIGTERM to all of COMMAND's processes, not just the main one\n\n"
     "COMMAND gets the lease's epoch as NOCTUA_EPOCH.\n"
+    "If the nodes have lost their quorum, " HOLD_EMERGENCY_VARIABLE "=REGION lets COMMAND run in\n"
+    "that region without the lease, until a node with a quorum names an active region.\n"
     "Exit status: that of COMMAND; 2 for a wrong option, service or region. With --once:\n"
     "0 if another region is active, 75 if there was no lease or the job was stopped.\n";
 
@@ -93,6 +96,9 @@ static void take_option(int letter, const char *word, struct hold_options *optio
     case 'o':
         options->is_once = true;
         break;
+    case 's':
+        options->signals_group = true;
+        break;
     case 'h':
     case 'v':
         exit(fputs(letter == 'h' ? help : "noctua-hold " NOCTUA_VERSION "\n", stdout) < 0);
@@ -102,13 +108,11 @@ static void take_option(int letter, const char *word, struct hold_options *optio
 }
 
 void options_parse(int argc, char **argv, struct hold_options *ret) {
-    static const struct option known[] = {{"node", required_argument, NULL, 'n'},
-                                          {"region", required_argument, NULL, 'r'},
-                                          {"grace", required_argument, NULL, 'g'},
-                                          {"once", no_argument, NULL, 'o'},
-                                          {"help", no_argument, NULL, 'h'},
-                                          {"version", no_argument, NULL, 'v'},
-                                          {NULL, 0, NULL, 0}};
+    static const struct option known[] = {
+        {"node", required_argument, NULL, 'n'},   {"region", required_argument, NULL, 'r'},
+        {"grace", required_argument, NULL, 'g'},  {"once", no_argument, NULL, 'o'},
+        {"signal-group", no_argument, NULL, 's'}, {"help", no_argument, NULL, 'h'},
+        {"version", no_argument, NULL, 'v'},      {NULL, 0, NULL, 0}};
     *ret = (struct hold_options){.region = getenv("AWS_REGION"), .grace_ms = 5000};
     for (int at = optind, letter; (letter = getopt_long(argc, argv, "-:h", known, NULL)) != -1;
          at = optind) {
@@ -122,5 +126,14 @@ void options_parse(int argc, char **argv, struct hold_options *ret) {
     }
     check_name("service", ret->service);
     check_name("region", ret->region);
+    const char *emergency = getenv(HOLD_EMERGENCY_VARIABLE);
+    ret->is_emergency = emergency != NULL && strcmp(emergency, ret->region) == 0;
+    if (emergency != NULL && emergency[0] != '\0' && !ret->is_emergency) {
+        (void)fprintf(stderr,
+                      "noctua-hold: " HOLD_EMERGENCY_VARIABLE
+                      " is '%.64s', and counts only if it names "
+                      "this region, %s\n",
+                      emergency, ret->region);
+    }
     ret->command = &argv[optind];
 }

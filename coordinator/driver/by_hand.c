@@ -150,9 +150,10 @@ static void write_head(const struct by_hand *move) {
         "# Load balancers that poll Noctua's endpoints don't follow: switch them yourself.\n"
         "%s",
         service->name, to,
-        service->policy.lease_ms == 0 ? ""
-                                      : "# No region gets the lease without Noctua: let the new "
-                                        "region's writers go on without it.\n");
+        service->policy.lease_ms == 0
+            ? ""
+            : "# No region gets the lease without Noctua. Stop the old region's workers, then\n"
+              "# start noctua-hold in the new one with NOCTUA_EMERGENCY set to that region.\n");
     if (service->before_switch[0] != '\0') {
         buffer_append_format(move->script,
                              "# The script lacks the runbook %s (before_switch): do its steps "

@@ -213,6 +213,43 @@ static void check_probed_endpoints(const json_t *object, const char *list,
     }
 }
 
+static bool runs_noctua_hold(const json_t *container) {
+    static const char *const lists[] = {"command", "args"};
+    for (size_t l = 0; l < ARRAY_LENGTH(lists); l++) {
+        size_t i;
+        const json_t *word;
+        json_array_foreach(json_object_get(container, lists[l]), i, word) {
+            if (json_is_string(word) && strstr(json_string_value(word), "noctua-hold") != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+/* Warns if a worker under noctua-hold has a probe. The worker starts only when its region has the
+ * lease, and a move grants the lease only when the pods are ready. A probe that asks noctua-hold
+ * itself passes without the worker. */
+static void check_held_workers(const json_t *object, struct capacity_seen *seen) {
+    static const char *const probes[] = {"readinessProbe", "startupProbe", "livenessProbe"};
+    size_t i;
+    const json_t *container;
+    json_array_foreach(part_of(part_of(object, "spec", "template"), "spec", "containers"), i,
+                       container) {
+        for (size_t p = 0; runs_noctua_hold(container) && p < ARRAY_LENGTH(probes); p++) {
+            const json_t *probe = json_object_get(container, probes[p]);
+            if (json_is_object(probe) && !runs_noctua_hold(json_object_get(probe, "exec"))) {
+                driver_caution(
+                    seen,
+                    "its %s fails while noctua-hold waits for the lease, so a move would "
+                    "wait for these pods in vain: remove that probe",
+                    probes[p]);
+                return;
+            }
+        }
+    }
+}
+
 void kubernetes_add_cautions(const struct kubernetes_reading *reading, const json_t *list,
                              uint32_t number, struct capacity_seen *seen) {
     if (!text_equal(annotation_of(reading->object, SCALABLE_MARK), "true")) {
@@ -232,6 +269,7 @@ void kubernetes_add_cautions(const struct kubernetes_reading *reading, const jso
     if (seen->copies.asked < number) {
         check_probes(reading->object, seen);
     }
+    check_held_workers(reading->object, seen);
     check_probed_endpoints(reading->object, "containers", seen);
     check_probed_endpoints(reading->object, "initContainers", seen); /* sidecars */
 }

@@ -74,9 +74,11 @@ def test_a_region_whose_url_works_keeps_its_lease_until_the_url_fails_too(tmp_pa
     addresses = {EAST: "127.0.0.1", WEST: "127.0.0.2"}
     world.edit({"set": {"Name": f"{noctua.DOMAIN}.", "TTL": 1, "Type": "A", "Values": [addresses[EAST]]}})
     config = f"alarm: {{url: {receiver.url}/hook}}"
-    with SickService() as site, running_group(tmp_path / "group", world, inspect="1s", asks_dns=True, more=config) as group:
+    with SickService() as site, \
+            running_group(tmp_path / "group", world, inspect="1s", asks_dns=True, more=config) as group:
         group.wait_for_level()
-        check = {"url": {region: world.service_url(region) for region in addresses}, "interval": "200ms", "timeout": "1s"}
+        check = {"url": {region: world.service_url(region) for region in addresses},
+                 "interval": "200ms", "timeout": "1s"}
         service = {"mode": "auto", "home": EAST, "checks": {"api": check}, "policy": {"confirm": "5s", "lease": "2s"},
                    "public_url": site.urls[EAST].replace("127.0.0.1", noctua.DOMAIN),
                    "dns": {"zone": noctua.ZONE, "records": {noctua.DOMAIN: {"type": "A", "values": addresses}}}}

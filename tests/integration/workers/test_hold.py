@@ -30,13 +30,15 @@ class Node(http.server.ThreadingHTTPServer):
     def __init__(self):
         super().__init__(("127.0.0.1", 0), Handler)
         self.grants, self.epoch, self.until, self.switch, self.length_s = True, 7, 0, "KEEP", LENGTH_S
-        self.age_ms = 0
+        self.age_ms, self.is_silent = 0, False
         self.address = f"127.0.0.1:{self.server_port}"
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         node, (status, body) = self.server, (503, "no lease\n")
+        if node.is_silent:
+            return
         if "/shop/" not in self.path:
             status, body = 404, "no such service\n"
         elif self.path.startswith("/switch/"):

@@ -37,6 +37,26 @@ def test_ready_warns_of_a_scheduler_until_the_lease_is_polled(tmp_path):
                 wait_for_advice()
 
 
+def test_ready_warns_of_a_held_worker_with_a_probe(tmp_path):
+    held = {"command": ["/noctua/noctua-hold", "nocturnal", "--node=n1", "--"]}
+    containers = {"api": {"readinessProbe": {"httpGet": {"port": 80}}},
+                  "consumer": {**held, "livenessProbe": {"exec": {"command": ["pgrep", "noctua-hold"]}}},
+                  "nocturnal-app": held, "scheduler": {**held, "readinessProbe": {"httpGet": {"port": 7433}}}}
+    with running_world(tmp_path / "world", "--kubernetes") as world:
+        for region in (EAST, WEST):
+            for name, more in containers.items():
+                world.kubernetes(region, object=f"deployments/nocturnal/{name}", create={
+                    "replicas": int(region == EAST), "template": {"spec": {"containers": [{"name": name, **more}]}}})
+        with running_group(tmp_path / "group", world, inspect="200ms") as group:
+            def warned():
+                return [f"{row['what']}: {row['value']}" for row in group.ask("ready", "nocturnal", check=False)["rows"]
+                        if "while noctua-hold waits" in str(row["value"])]
+
+            serve(group, extra="      lease: 5s\n" + CAPACITY)
+            [warning] = noctua.wait_until(warned, 30, "`ready` warns")
+            assert "scheduler" in warning and "readinessProbe" in warning
+
+
 def test_status_and_the_preview_name_a_service_that_stays(bare_group, world, tmp_path):
     group = bare_group
 
