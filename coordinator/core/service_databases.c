@@ -71,6 +71,17 @@ void service_databases_read(const struct state *state, const struct policy_input
     }
 }
 
+/* The program for Patroni reports a dead PostgreSQL as `changing`, with an obstacle. */
+bool service_databases_have_died(const struct service_databases *databases, uint32_t region) {
+    bool has = false;
+    for (uint32_t d = 0; d < databases->count; d++) {
+        const struct database_in_region *there = &databases->each[d].regions[region];
+        has = has || there->role == DATABASE_UNKNOWN ||
+              (there->role == DATABASE_CHANGING && there->has_obstacle);
+    }
+    return has;
+}
+
 uint64_t service_databases_loss_ms(const struct service_databases *databases, uint32_t region) {
     uint64_t most_ms = 0;
     for (uint32_t d = 0; d < databases->count; d++) {

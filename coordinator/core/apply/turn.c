@@ -20,6 +20,17 @@ static bool names_a_row(const struct ruling *ruling) {
     return ruling->row != 0;
 }
 
+/* Returns the history's entry for the service's last move, or NULL. */
+static struct move *find_in_history(struct state *state, const struct service *s) {
+    for (uint64_t i = 1; i <= state->move_count && i <= MOVE_MAX; i++) {
+        struct move *move = &state->moves[(state->move_count - i) % MOVE_MAX];
+        if (move->epoch == s->execution.epoch && text_equal(move->service, s->name)) {
+            return move;
+        }
+    }
+    return NULL;
+}
+
 enum core_error apply_ruling(struct apply *a) {
     const struct command_ruling *c = &a->command->ruling;
     struct state *state = a->state;
@@ -52,6 +63,11 @@ enum core_error apply_ruling(struct apply *a) {
         s->execution.is_turn_rejected = false; /* the person has answered another question */
     }
     s->ruling = c->ruling;
+    bool has_late_writers = s->ruling.epoch == 0 && s->ruling.loss_ms == RULING_LOSS_UNKNOWN;
+    struct move *ended = has_late_writers ? find_in_history(state, s) : NULL;
+    if (ended != NULL) {
+        ended->ruled_loss_ms = RULING_LOSS_UNKNOWN;
+    }
     if (s->execution.is_ruled && s->ruling.to == s->execution.to) {
         /* The trouble for which a person has approved a turn is over. */
         memset(s->execution.approved_by, 0, sizeof s->execution.approved_by);
@@ -124,15 +140,12 @@ void turn_open(struct apply *a, bool undoes, const char *words) {
 
 /* A lapsed move is in the history already. Its ending there pages people about the undo. */
 static void note_undo_of_lapsed(struct state *state, const struct service *s) {
-    for (uint64_t i = 1; i <= state->move_count && i <= MOVE_MAX; i++) {
-        struct move *move = &state->moves[(state->move_count - i) % MOVE_MAX];
-        if (move->epoch == s->execution.epoch && text_equal(move->service, s->name)) {
-            move->ending = ENDING_UNDONE;
-            bool is_ruled = s->ruling.epoch == move->epoch;
-            move->cause = is_ruled ? s->ruling.reason : 0;
-            move->cause_row = is_ruled ? s->ruling.row : 0;
-            return;
-        }
+    struct move *move = find_in_history(state, s);
+    if (move != NULL) {
+        move->ending = ENDING_UNDONE;
+        bool is_ruled = s->ruling.epoch == move->epoch;
+        move->cause = is_ruled ? s->ruling.reason : 0;
+        move->cause_row = is_ruled ? s->ruling.row : 0;
     }
 }
 

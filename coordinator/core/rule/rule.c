@@ -112,6 +112,8 @@ void rule_judge(const struct situation *situation, struct ruling *ret) {
     if (situation->move.mover != MOVER_NONE) {
         judge_move(situation, &notes, ret);
         note_given_up_failure(situation, ret);
+    } else if (situation->has_late_writers) {
+        ret->loss_ms = RULING_LOSS_UNKNOWN;
     }
     if (situation->suspect_index != 0) {
         judge_window(situation, &notes, ret);

@@ -39,6 +39,8 @@
 /* The probes of a check that may be wrong say nothing about a region's errors. The region counts as
  * having this rate, so that a destination is clearly better only if it has few errors. */
 #define WRONG_CHECK_ERRORS_PERCENT 30
+/* A primary that has returned is read within this time. */
+#define RETURN_READ_MS 30000
 
 /* The context of one call of situation_read. */
 struct reading {
@@ -78,6 +80,17 @@ static bool is_judged(const struct service *service) {
     return service->adopted && execution->is_ruled && (goes_on || move_may_be_replaced(service));
 }
 
+/* Whether the last failover has ended so lately that users with cached DNS answers may write to its
+ * old primary, because no lease stops them. */
+static bool may_have_late_writers(const struct state *state, uint32_t service, uint64_t now_ms) {
+    const struct spec_service *spec = &state->spec.services[service];
+    const struct execution *execution = &state->services[service].execution;
+    bool has_failed_over = execution->kind == EXECUTION_FAILOVER &&
+                           execution->result == RESULT_DONE && execution->from != execution->to;
+    return has_failed_over && spec->database_count > 0 && spec->policy.lease_ms == 0 &&
+           now_ms < execution->end_wall_ms + spec_longest_ttl_ms(spec) + RETURN_READ_MS;
+}
+
 bool rule_is_needed(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     if (!state_has(state, FEATURE_RULINGS) || !service_is_managed(s)) {
@@ -85,13 +98,15 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
     }
     bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
                      s->ruling.suspect_index != 0 || s->ruling.retry_ms != 0 ||
-                     s->ruling.has_come_back || s->ruling.certain_ms != 0 || s->ruling.url_works;
+                     s->ruling.has_come_back || s->ruling.certain_ms != 0 || s->ruling.url_works ||
+                     s->ruling.loss_ms != 0;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const struct region_notes *notes = &s->ruling.regions[r];
         has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||
                     notes->excused_ms != 0 || notes->doubted_ms != 0;
     }
-    return is_judged(s) || s->suspect.open || has_notes;
+    return is_judged(s) || s->suspect.open || has_notes ||
+           may_have_late_writers(state, service, state->time_ms);
 }
 
 bool rule_needs_dns(const struct state *state, uint32_t service) {
@@ -266,23 +281,12 @@ static bool has_role(const struct reading *r, uint32_t region, enum database_rol
     return has;
 }
 
-/* The program for Patroni reports a dead PostgreSQL as `changing`, with an obstacle. */
-static bool has_dead_database(const struct reading *r, uint32_t region) {
-    bool has = false;
-    for (uint32_t d = 0; d < r->databases.count; d++) {
-        const struct database_in_region *there = &r->databases.each[d].regions[region];
-        has = has || there->role == DATABASE_UNKNOWN ||
-              (there->role == DATABASE_CHANGING && there->has_obstacle);
-    }
-    return has;
-}
-
 /* Returns the fact `url_works`. The region's own nodes don't count, because they may reach an
  * address that no user can reach. While no other node has reported, as just after an election, the
  * last ruling's finding stands. */
 static bool does_url_work(const struct reading *r, uint32_t region) {
     if (standing_is_alive(standing_by_votes(r->state, r->service, region)) ||
-        has_dead_database(r, region)) {
+        service_databases_have_died(&r->databases, region)) {
         return false;
     }
     bool has_report = false, works = false;
@@ -597,6 +601,10 @@ static void read_situation(const struct state *state, const struct policy_input 
         read_dns_steps(&r, ret);
         read_move(&r, ret);
         read_promotion(&r, ret);
+    } else if (may_have_late_writers(state, service, ret->now_ms)) {
+        uint64_t index = before_switch_end_index(state, service);
+        uint32_t primaries = service_databases_primaries(&r.databases, index);
+        ret->has_late_writers = (primaries & region_bit(execution->from)) != 0;
     }
     ret->url_works = does_url_work(&r, ret->users);
     ret->is_set_behind = is_set_behind(&r, ret->move.skipped_gates);

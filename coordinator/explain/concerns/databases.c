@@ -36,16 +36,18 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
     /* Wait for a second round of readings, since those of one round aren't simultaneous. */
     concern->page_after_ms = (uint32_t)(2 * spec->interval_ms + spec->timeout_ms);
     concern->needs_action = true;
-    concern->news = wanted; /* an open page is sent again if it must name another primary */
     bool is_moving = execution_is_moving(&s->execution) && execution_kind_moves(s->execution.kind);
     const char *why = is_moving && wanted == s->execution.to ? "where the service is moving"
                       : is_moving || wanted != s->active     ? "where the users are"
                                                              : "where the service is active";
-    concern_say(concern->text,
-                "%s has a second primary in %s. Keep the one in %s, %s. Stop the other's writes, "
-                "and save what only it has before you make it follow",
-                spec->name, region_name(facts->state, (uint32_t)__builtin_ctz(others)),
-                region_name(facts->state, wanted), why);
+    bool may_turn = is_moving && move_may_be_replaced(s) && !move_has_switched(&s->execution);
+    concern->news = 2 * wanted + may_turn; /* an open page is sent again if its advice changes */
+    concern_say(
+        concern->text, "%s has a second primary in %s. Keep the one in %s, %s. %s", spec->name,
+        region_name(facts->state, (uint32_t)__builtin_ctz(others)),
+        region_name(facts->state, wanted), why,
+        may_turn ? "But the move may still turn around, so stop neither before the move has ended"
+                 : "Stop the other's writes, and save what only it has before you make it follow");
     struct decision decision;
     if (move_has_way_back(s) && decision_find(facts, service, &decision)) {
         concern_say(concern->text, wanted == s->execution.to

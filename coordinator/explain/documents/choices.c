@@ -50,6 +50,9 @@ static bool offer_failover(const struct story *story, uint32_t to, const char *w
         words = "only if you know that the region is up, because it looks down";
     } else if (outage_standby_is_silent(story->facts, story->service, to)) {
         words = "only if you know that the region is up, because its nodes are silent";
+    } else if (words[0] == '\0' &&
+               outage_url_works(&story->facts->state->services[story->service].outage)) {
+        words = "only if users aren't served";
     }
     struct move_preview wanted = {.service = story->service, .to = to};
     facts_view_set(story->facts, story->service, &wanted.mongo);

@@ -558,7 +558,7 @@ bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CON
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     if (outage_url_works(&s->outage) && !s->outage.of_errors && !node_is_alone(facts)) {
-        concern_say(text, "users are served, so a health check is probably wrong");
+        concern_say(text, "a health check may be wrong, so find out whether users are served");
         return true;
     }
     /* Neither a runbook nor a bad release silences a region's nodes. */

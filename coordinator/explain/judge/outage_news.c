@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "core/pace.h"
 #include "explain/checks.h"
+#include "explain/databases.h"
 #include "explain/dns.h"
 #include "explain/group.h"
 #include "explain/served.h"
@@ -360,6 +361,12 @@ static enum outage_url watch_url(const struct facts *facts, uint32_t service,
     }
     uint64_t fall_ms = pace_fall_ms(&facts->state->spec.services[service]) + REPORT_INTERVAL_MS;
     remember_url(facts, &s->outage, &served, fall_ms, memory);
+    /* A front page may work without its database. */
+    struct service_databases databases;
+    facts_view_databases(facts, service, &databases);
+    if (service_databases_have_died(&databases, s->active)) {
+        return OUTAGE_URL_FAILS;
+    }
     uint64_t series_ms = memory->asked_ms - memory->since_ms;
     if (noted == OUTAGE_URL_UNTRIED) {
         return memory->bad_count > 0                ? OUTAGE_URL_FAILS

@@ -29,12 +29,25 @@ void concern_offer(struct concern *concern, const char *purpose, const char *com
     concern_say(concern->sentence, "%s", command);
 }
 
+/* Returns how much of `words` to keep within `room`: whole sentences, unless the first is too long.
+ */
+static size_t find_cut(const char *words, size_t room) {
+    if (strlen(words) <= room) {
+        return room;
+    }
+    size_t cut = room;
+    while (cut > 0 && strncmp(words + cut, ". ", 2) != 0) {
+        cut--;
+    }
+    return cut > 0 ? cut : room;
+}
+
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose) {
     /* If the sentence would be too long, shorten `words` so that the suggested command line at its
      * end still fits. A truncated command would be useless. */
     size_t taken = strlen(concern->sentence) + strlen(purpose) + strlen(concern->command) + 5;
-    concern_say(concern->sentence, "%.*s",
-                taken < CONCERN_TEXT_SIZE ? (int)(CONCERN_TEXT_SIZE - taken) : 0, words);
+    size_t room = taken < CONCERN_TEXT_SIZE ? CONCERN_TEXT_SIZE - taken : 0;
+    concern_say(concern->sentence, "%.*s", (int)find_cut(words, room), words);
     concern_offer(concern, purpose, concern->command);
 }
 

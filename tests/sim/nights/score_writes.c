@@ -44,6 +44,17 @@ static uint32_t find_return(const struct score *score, const struct trip *trip) 
     return t;
 }
 
+/* A change of records that was sent before the region's return has moved some users after it. Both
+ * regions then have new writes, and those of one region are lost whatever Noctua does. */
+static bool has_late_change(const struct score *score, uint32_t begin, uint32_t end) {
+    for (uint32_t t = begin; t <= end; t++) {
+        if (score->samples[t].has_late_change) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void score_judge_writes(struct score *score) {
     struct trip trip = {0};
     bool is_in_history = !execution_is_open(&world_newest_state(score->sim)->services[0].execution);
@@ -60,7 +71,8 @@ void score_judge_writes(struct score *score) {
         uint32_t returned = find_return(score, &trip);
         uint32_t since = returned == 0 ? 0 : count_lost(score, &trip, returned, trip.sent);
         if (!trip.is_ordered && since > score->notice + READING) {
-            enum score_limit limit = trip.is_late ? LIMIT_LATE_REQUEST : LIMIT_NONE;
+            bool is_late = trip.is_late || has_late_change(score, returned, trip.sent);
+            enum score_limit limit = is_late ? LIMIT_LATE_REQUEST : LIMIT_NONE;
             score_add_verdict(
                 score, (struct verdict){FAULT_NEEDLESS_LOSS, limit, returned, trip.arrived, ""},
                 "%s has returned, and users are sent to %s, which lacks %u s of the writes since",

@@ -372,6 +372,31 @@ TEST(test_a_lease_keeps_users_from_writing_at_home_again, PLAY) {
     assert_true(group_service(group)->ruling.loss_ms < MAX_LAG_MS);
 }
 
+static uint64_t loss_after_return(bool has_lease, uint32_t after_s) {
+    struct group *group = promote_west(has_lease);
+    play_on(group);
+    assert_int_equal(group_execution(group)->result, RESULT_DONE);
+    assert_false(play_lead(group, after_s));
+    assert_true(last_move(group)->ruled_loss_ms < RULING_LOSS_UNKNOWN);
+    return_as_primary(group);
+    assert_false(play_lead(group, 2));
+    group->database[EAST] = standby;
+    assert_false(play_lead(group, 2));
+    return last_move(group)->ruled_loss_ms;
+}
+
+TEST(test_the_loss_is_unknown_if_cached_answers_lead_to_the_old_primary, PLAY) {
+    assert_int_equal(loss_after_return(false, 2), RULING_LOSS_UNKNOWN);
+}
+
+TEST(test_the_loss_stays_known_if_the_old_primary_returns_later, PLAY) {
+    assert_true(loss_after_return(false, 400) < RULING_LOSS_UNKNOWN);
+}
+
+TEST(test_the_loss_stays_known_if_the_old_primary_returns_without_its_lease, PLAY) {
+    assert_true(loss_after_return(true, 2) < RULING_LOSS_UNKNOWN);
+}
+
 TEST(test_the_loss_covers_writes_until_the_runbook_stops_the_old_primary, PLAY) {
     struct group *group = open_with(0);
     group->state->spec.services[0].policy.lease_ms = 0;

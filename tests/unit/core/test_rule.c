@@ -485,6 +485,17 @@ TEST(test_a_region_that_lacks_only_its_lease_gets_it_back_at_once) {
     EXPECT_TURN(EAST, DOWN, 0);
 }
 
+TEST(test_a_region_that_is_back_with_its_primary_lacks_only_its_lease) {
+    begin_between_two(MOVER_NOCTUA, STANDING_RETURNED);
+    take_lease();
+    promote();
+    is.has_lease = true;
+    set_standing(WEST, STANDING_FAILING);
+    EXPECT_TURN(EAST, DOWN, CONFIRM_MS);
+    is.has_old_primary = true;
+    EXPECT_TURN(EAST, DOWN, 0);
+}
+
 TEST(test_an_undo_is_interrupted_only_if_its_region_is_lost) {
     begin(MOVER_NOCTUA, STANDING_SICK);
     promote();

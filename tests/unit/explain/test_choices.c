@@ -184,7 +184,10 @@ TEST(test_no_failover_is_advised_while_users_are_served, SHOWN) {
     pass(east_down, 40);
     assert_true(summary_has("To move it: noctuactl failover"));
     group_service(&group)->outage.notes.url = OUTAGE_URL_KEEPS_WORKING;
-    assert_true(summary_has("a health check is probably wrong. The choices: noctuactl explain"));
+    assert_true(summary_has("find out whether users are served. The choices: noctuactl explain"));
+    explain();
+    const json_t *last = json_array_get(at("choices"), json_array_size(at("choices")) - 1);
+    assert_non_null(strstr(json_string_value(last), "only if users aren't served: noctuactl fail"));
 }
 
 TEST(test_explain_has_a_choice_for_errors, SHOWN) {

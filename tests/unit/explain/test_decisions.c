@@ -145,6 +145,7 @@ TEST(test_the_primary_to_keep_is_where_the_rule_wants_the_service, SHOWN) {
     promote_west();
     return_as_primary(true);
     expect_page(ALARM_TWO_PRIMARIES, "Keep the one in us-east-1");
+    expect_part(page, "stop neither before the move has ended");
     expect_page(ALARM_MOVE_STOPPED, "Noctua undoes the move, back to us-east-1");
     expect_part(page,
                 "us-west-2 lacks the writes that the users' region has taken since its return");
@@ -184,4 +185,12 @@ TEST(test_ready_warns_of_a_database_that_another_service_promotes, SHOWN) {
     assert_false(ready_says("shared database"));
     (void)spec_add_service(&group.state->spec, "admin");
     assert_true(ready_says("admin promotes ledger too"));
+}
+
+TEST(test_a_sentence_that_is_too_long_loses_whole_sentences, SHOWN) {
+    struct concern concern = {.command = "noctuactl cancel shop"};
+    char words[CONCERN_TEXT_SIZE] = "It waits. ";
+    memset(words + strlen(words), 'x', CONCERN_TEXT_SIZE - 20);
+    concern_end_sentence(&concern, words, "To stop it");
+    assert_string_equal(concern.sentence, "It waits. To stop it: noctuactl cancel shop");
 }

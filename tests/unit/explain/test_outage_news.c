@@ -444,6 +444,22 @@ TEST(test_a_wrong_check_is_no_outage_until_the_url_fails_too, SHOWN) {
     expect_text("concerns.0.word", "BLOCKED"); /* the veto no longer silences the outage */
 }
 
+TEST(test_the_url_says_nothing_once_a_watched_database_has_died, SHOWN) {
+    group.state->spec.services[0].databases[0] =
+        (struct spec_database){"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
+    group.state->spec.services[0].database_count = 1;
+    group.database[EAST] = (struct database_reading){.role = DATABASE_PRIMARY};
+    lose_east(ANSWERS_OFF);
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    request_for(40, SERVED_YES);
+    assert_true(summary_has("public URL works"));
+    group.database[EAST] = (struct database_reading){.role = DATABASE_UNKNOWN};
+    request_for(5, SERVED_YES);
+    expect_number("services.0.outages", 1);
+    assert_false(summary_has("public URL works"));
+    expect_text("concerns.0.word", "BLOCKED");
+}
+
 TEST(test_a_url_that_has_failed_once_keeps_the_outage, SHOWN) {
     lose_east(ANSWERS_OFF);
     request_for(1, SERVED_NO);

@@ -137,6 +137,9 @@ struct situation {
     /* The move leads away from the users' region, but a reading that began after `before_switch`
      * had ended shows a watched database there as primary. */
     bool has_old_primary;
+    /* The last failover has ended, but cached DNS answers still lead to its old region. That region
+     * has a primary again, and no lease keeps users from writing there. */
+    bool has_late_writers;
     /* The users' region has lately failed a high share of its probes, not counting one outage. */
     bool had_errors;
     /* The move was decided because the users' region is dead, and no ruling has judged it yet. */

@@ -109,7 +109,9 @@ struct ruling {
     bool url_works, has_old_primary;
     /* The span of the watched databases' writes that the move may lose. It is measured when
      * `before_switch` begins, which may be long after the gates were read, and is 0 until then. It
-     * grows while the old primary can take writes, at most to RULING_LOSS_UNKNOWN. */
+     * grows while the old primary can take writes, at most to RULING_LOSS_UNKNOWN. In a ruling
+     * without a move, that value stands for `has_late_writers`, and corrects the last move's entry
+     * in the history. */
     uint64_t loss_ms;
     /* Nonzero if a move has sent the users to a region that hasn't been seen up since they arrived.
      * The field is cleared once the region is voted alive at or after this time. Earlier votes

@@ -41,6 +41,8 @@ void service_databases_read(const struct state *state, const struct policy_input
                             uint32_t service, const struct mongo_view *set,
                             struct service_databases *ret);
 
+/* Whether a watched database in the region has stopped answering. */
+bool service_databases_have_died(const struct service_databases *databases, uint32_t region);
 /* Returns the span of the watched databases' writes that a promotion of the region would lose now,
  * or UINT64_MAX if a lag is unknown. */
 uint64_t service_databases_loss_ms(const struct service_databases *databases, uint32_t region);
