@@ -18,7 +18,7 @@ REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernete
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-long test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-postgres test-sweep test-release test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
+.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-long test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-postgres test-year test-sweep test-release test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default); outside Debian, RAFT_SOURCE=FOLDER names libraft's source
 	@deploy/bootstrap/configure release
@@ -102,6 +102,12 @@ test-postgres: ## all tests on real Patroni, with 20 switchovers under load, as 
 	@$(NINJA) -C build/debug integration
 	@NOCTUA_SWITCHOVERS=20 $(PYTEST) -rP tests/integration/databases/test_patroni.py
 
+test-year: ## the events of an ordinary year, in a shop of real programs, as root; within 40 minutes
+	@deploy/bootstrap/install test-year
+	@deploy/bootstrap/configure debug
+	@$(NINJA) -C build/debug integration
+	@$(PYTEST) tests/year -n 2
+
 test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clusters, on a real control plane
 	@deploy/bootstrap/install test-real
 	@deploy/bootstrap/configure debug
@@ -131,7 +137,7 @@ test-sweep: ## the tests of crashes, damage, stalls and recovery at full length,
 	    tests/integration/group/test_adopt_all.py tests/integration/group/test_recover.py
 	@NOCTUA_SWEEP=xfs $(PYTEST) -n 2 tests/integration/disks/test_crashes.py tests/integration/group/test_recover.py
 
-test-release: test-sweep test-long mutants test-mongo test-postgres test-k8s test-moto test-kubelet test-arm64 ## every test that CI leaves out, as root; some hours
+test-release: test-sweep test-long mutants test-mongo test-postgres test-year test-k8s test-moto test-kubelet test-arm64 ## every test that CI leaves out, as root; some hours
 	@tests/run real-long package-aws
 
 test-fast: ## format and unit tests only

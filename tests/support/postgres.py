@@ -51,16 +51,16 @@ def as_machine():
             "--kill-child", "--mount-proc"]
 
 
-def connect(port):
-    connection = psycopg2.connect(host="127.0.0.1", port=port, user="postgres", sslmode="disable", connect_timeout=2,
+def connect(port, host="127.0.0.1"):
+    connection = psycopg2.connect(host=host, port=port, user="postgres", sslmode="disable", connect_timeout=2,
                                   tcp_user_timeout=2000)
     connection.autocommit = True
     return connection
 
 
-def query(port, statement):
+def query(port, statement, host="127.0.0.1"):
     """Returns the first column, or None if the server refuses."""
-    with contextlib.suppress(psycopg2.Error), contextlib.closing(connect(port)) as connection:
+    with contextlib.suppress(psycopg2.Error), contextlib.closing(connect(port, host)) as connection:
         cursor = connection.cursor()
         cursor.execute(statement)
         return [row[0] for row in cursor.fetchall()] if cursor.description else []

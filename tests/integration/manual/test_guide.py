@@ -40,6 +40,7 @@ def test_no_output_in_the_manual_is_written_by_hand_or_wider_than_a_terminal():
 
 def test_the_steps_of_the_spec_add_up_to_the_whole():
     spec, *steps, whole = map(yaml.safe_load, manual.examples(manual.read("spec.md"), "yaml"))
+    del steps[1]  # the lines for an own name server, with which tests/year runs this spec
     for step in steps:
         spec["services"]["shop"].update(step)
     assert spec == whole and len(steps) == 4

@@ -309,7 +309,9 @@ bool score_is_complete(struct sim *sim, bool is_moving) {
 }
 
 static void add_shares(struct score_counts *counts) {
-    uint32_t length = score.count > NIGHT_LENGTH ? score.count : NIGHT_LENGTH;
+    /* Runs with different values of `cooldown` must be comparable. */
+    uint32_t least = score.sim->options.cooldown_s != 0 ? SCORE_SAMPLE_MAX : NIGHT_LENGTH;
+    uint32_t length = score.count > least ? score.count : least;
     for (uint32_t t = 0; t < length; t++) {
         uint32_t at =
             t < score.count ? t : score.count - STEADY_END + (t - score.count) % STEADY_END;

@@ -1,0 +1,179 @@
+"""The events of an ordinary year. Each test starts from a fresh shop, and each event is a row of the table."""
+
+import concurrent.futures
+import contextlib
+import dataclasses
+import time
+
+import name_servers
+import noctua
+import pytest
+import released
+import whole_shop
+from processes import wait_until
+from region import BALANCER_RISE_S
+from score import Score
+from whole_shop import EAST, WEST
+
+# The goals that an event is known to miss, in some runs or in all.
+KNOWN_MISSES = {
+}
+NGINX_RETRY_S = 12  # by default, nginx leaves a server alone for 10 s after a refused connection
+MEND_S = 90  # how long a team needs to notice a fault and to mend it
+
+
+@pytest.fixture
+def open_shop(tmp_path, record_property):
+    """Returns a context manager that yields a shop and its score, and judges the score's rows at its end."""
+    @contextlib.contextmanager
+    def open_shop(**options):
+        with contextlib.ExitStack() as stack:
+            assert not whole_shop.missing_programs(), "run deploy/bootstrap/install test-year"
+            try:
+                stack.enter_context(name_servers.own_network())
+            except name_servers.NoNamespace as reason:
+                pytest.skip(str(reason))
+            shop = stack.enter_context(whole_shop.running(tmp_path, **options))
+            score = Score(shop)
+            yield shop, score
+        for row in score.rows:
+            record_property("row", dataclasses.asdict(row))
+        misses = {row.event: row.misses() for row in score.rows if row.misses()}
+        assert {event: goals for event, goals in misses.items() if goals - KNOWN_MISSES.get(event, set())} == {}
+        if misses:
+            pytest.xfail(f"known misses: {misses}")
+
+    return open_shop
+
+
+@contextlib.contextmanager
+def outage(row):
+    """The fault that the block brings and mends would leave customers without service all the time."""
+    begun = time.time()
+    yield
+    row.own_cost_s = row.lasted_s = time.time() - begun
+
+
+def succeeds(shop, command, tries=1):
+    """A person whose command fails waits a little, and types it again."""
+    for attempt in range(tries):
+        time.sleep(20 * (attempt > 0))
+        if shop.type(command).returncode == 0:
+            return True
+    return False
+
+
+def wait_for_autovacuum(region):
+    busy = "select 1 from pg_stat_progress_vacuum where relid = 'pgbench_accounts'::regclass"
+    primary = region.primary()
+    wait_until(lambda: primary.ask(busy), 200, f"autovacuum works in {region.name}")
+
+
+def switch_over(shop, to):
+    return succeeds(shop, f"switchover shop --to {to} --reason drill --wait", tries=3)
+
+
+@pytest.mark.in_ci
+def test_a_drill(open_shop):
+    """The drill leaves home just when autovacuum has begun."""
+    with open_shop() as (shop, score):
+        wait_for_autovacuum(shop.east)
+        with score.event("drill, there", is_planned=True) as row:
+            row.is_finished = succeeds(shop, "ready shop") and switch_over(shop, WEST)
+        with score.event("drill, back", is_planned=True) as row:
+            row.is_finished = succeeds(shop, f"ready shop --to {EAST}", tries=3) and switch_over(shop, EAST)
+        assert [row.moves for row in score.rows] == [1, 1] or not all(row.is_finished for row in score.rows)
+
+
+def make_a_replica_of_home(shop):
+    with concurrent.futures.ThreadPoolExecutor() as terminal:
+        run = terminal.submit(shop.type, "run shop region-is-back --wait", timeout=400)
+
+        def waiting_run():
+            runs = shop.group.ask("runs")["runs"]
+            return next((each["number"] for each in runs if each["state"] == "waiting"), None)
+
+        wait_until(lambda: run.done() or waiting_run(), 200, "the runbook asks, or ends")
+        if not run.done():
+            shop.type(f"runs approve {waiting_run()}")
+        return run.result().returncode == 0
+
+
+def test_the_death_of_home(open_shop):
+    with open_shop() as (shop, score):
+        with score.event("home dies", is_planned=False) as row:
+            shop.group.nodes["n1"].kill()
+            shop.east.lose_power()
+            shop.world.region(EAST, "hang")
+            with outage(row):
+                time.sleep(2 * MEND_S)
+        with score.event("home returns after the power loss", is_planned=False):
+            shop.east.start()
+            shop.world.region(EAST, "up")
+            shop.group.nodes["n1"].start()
+            time.sleep(MEND_S)
+        with score.event("the way back", is_planned=True) as row:
+            row.is_finished = (make_a_replica_of_home(shop) and succeeds(shop, f"ready shop --to {EAST}", tries=3)
+                               and switch_over(shop, EAST) and succeeds(shop, "capacity shop --standby", tries=3))
+
+
+def test_routine_work(open_shop):
+    with open_shop(noctuad=released.noctuad()) as (shop, score):
+        with score.event("upgrade from the last release", is_planned=True) as row:
+            for node in shop.group.nodes.values():
+                row.is_finished &= succeeds(shop, f"nodes prepare-stop {node.name}")
+                node.terminate()
+                node.program = noctua.NOCTUAD
+                node.start()
+            shop.group.wait_for_level()
+        with score.event("rolling deployment", is_planned=True):
+            for region in (shop.west, shop.east):
+                region.deploy(pause_s=NGINX_RETRY_S)
+        with score.event("reboot of each node", is_planned=True):
+            for node in shop.group.nodes.values():
+                node.terminate()
+                time.sleep(40)
+                node.start()
+                wait_until(node.is_ready, 60, f"{node.name} is back")
+
+
+def test_a_bad_deployment_at_home(open_shop):
+    with open_shop() as (shop, score), score.event("bad deployment at home", is_planned=False) as row, outage(row):
+        shop.east.deploy(is_broken=True)
+        time.sleep(MEND_S)
+        shop.east.deploy()
+
+
+def test_a_bad_deployment_in_both_regions(open_shop):
+    with open_shop() as (shop, score), score.event("bad deployment in both regions", is_planned=False) as row:
+        shop.west.deploy(is_broken=True)
+        with outage(row):
+            shop.east.deploy(is_broken=True)
+            time.sleep(MEND_S)
+            shop.east.deploy()
+        shop.west.deploy()
+
+
+def test_an_expired_certificate(open_shop):
+    with open_shop() as (shop, score), score.event("expired certificate on the health URL", is_planned=False):
+        shop.east.renew_certificate(*noctua.at_offset("-91d"))
+        time.sleep(MEND_S)
+        shop.east.renew_certificate()
+
+
+def test_a_shared_dependency(open_shop):
+    with open_shop() as (shop, score), score.event("shared dependency fails", is_planned=False) as row, outage(row):
+        (shop.directory / "payments").touch()
+        time.sleep(MEND_S)
+        (shop.directory / "payments").unlink()
+
+
+def test_a_failover_of_patroni_inside_home(open_shop):
+    with open_shop() as (shop, score), score.event("Patroni fails over inside home", is_planned=False) as row:
+        leader = shop.east.primary()
+        with outage(row):
+            leader.machine.kill()
+            wait_until(shop.east.primary, 120, "Patroni promotes the other member")
+            time.sleep(BALANCER_RISE_S)
+        time.sleep(30)
+        leader.start()
