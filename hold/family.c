@@ -17,8 +17,7 @@
 /* If a process may not be killed, it only gets this long to end by itself. */
 #define REFUSED_WAIT_MS 500
 #define LOOK_EVERY_US 5000
-/* See tell_noted. Together, these two must stay well below the second between SIGKILL and the end
- * of the lease. */
+/* See tell. */
 #define STOPS_WITHIN_MS 100
 #define TRAP_RUNS_US 200000
 
@@ -71,23 +70,21 @@ bool family_reap(pid_t main, int *ret_status) {
 
 /* --- SIGTERM --- */
 
-/* Returns false if the process has had its SIGTERM. */
-static bool note_told(struct family *family, pid_t pid) {
+static bool is_told(const struct family *family, pid_t pid) {
     for (uint32_t i = 0; i < family->told_count; i++) {
         if (family->told[i] == pid) {
-            return false;
+            return true;
         }
     }
-    if (family->is_all_told || family->told_count == FAMILY_TOLD_MAX) {
-        return false;
-    }
-    family->told[family->told_count++] = pid;
-    return true;
+    return family->is_all_told;
 }
 
 void family_signal(struct family *family, int number) {
-    if (number == SIGTERM) {
-        (void)note_told(family, family->main);
+    if (number == SIGTERM && !family->has_passed_sigterm) {
+        family->has_passed_sigterm = true;
+        if (is_told(family, family->main)) {
+            return;
+        }
     }
     /* A process that has been collected has given its ID up. */
     siginfo_t info;
@@ -100,66 +97,86 @@ void family_signal(struct family *family, int number) {
     }
 }
 
-/* A shell runs its trap only when its foreground job has ended, and passes no signal on by itself.
- * So a shell's children need their own SIGTERM. */
-static void note_with_jobs(pid_t pid, void *family) {
-    if (note_told(family, pid) && process_is_shell(pid)) {
-        (void)process_each_child(pid, note_with_jobs, family);
-    }
-}
+/* The processes that are about to get SIGTERM. */
+struct audience {
+    struct listener {
+        pid_t pid;
+        bool is_shell;
+        bool may_be_stopped; /* a shell with job control would take a stop for the job's end */
+    } each[FAMILY_TOLD_MAX];
+    uint32_t count;
+};
 
-static void signal_each(const pid_t *pids, uint32_t count, int number) {
-    for (uint32_t i = 0; i < count; i++) {
-        (void)kill(pids[i], number);
-    }
-}
-
-/* Sends SIGTERM to the processes that were noted from `first` on.
- *
- * A script's trap may pass its own SIGTERM on to a job. So if there is a shell, the other processes
- * are stopped for a moment. Two signals that wait for a stopped process merge into one. */
-static void tell_noted(const struct family *family, uint32_t first) {
-    pid_t jobs[FAMILY_TOLD_MAX];
-    uint32_t job_count = 0, count = family->told_count - first;
-    for (uint32_t i = first; i < family->told_count; i++) {
-        if (!process_is_shell(family->told[i])) {
-            jobs[job_count++] = family->told[i];
+/* Adds the children that aren't told yet. A shell runs its trap only when its foreground job has
+ * ended, and passes no signal on by itself. So a shell's children need their own SIGTERM. */
+static void add_children(struct family *family, const struct process_list *all,
+                         const struct process *parent, struct audience *audience) {
+    for (size_t i = 0; i < all->count; i++) {
+        const struct process *child = &all->each[i];
+        if (child->parent != parent->pid || is_told(family, child->pid) ||
+            family->told_count == FAMILY_TOLD_MAX) {
+            continue;
+        }
+        bool is_shell = process_is_shell(child->pid);
+        family->told[family->told_count++] = child->pid;
+        if (child->pid != family->main || !family->has_passed_sigterm) {
+            audience->each[audience->count++] =
+                (struct listener){child->pid, is_shell, !is_shell && child->group == parent->group};
+        }
+        if (is_shell) {
+            add_children(family, all, child, audience);
         }
     }
-    bool has_trap_and_jobs = job_count > 0 && job_count < count;
-    if (has_trap_and_jobs) {
-        signal_each(jobs, job_count, SIGSTOP);
-        uint64_t until_ms = now_ms() + STOPS_WITHIN_MS;
-        for (uint32_t i = 0; i < job_count; i++) {
-            while (process_runs(jobs[i]) && now_ms() < until_ms) {
+}
+
+static void signal_all(const struct audience *audience, int number) {
+    for (uint32_t i = 0; i < audience->count; i++) {
+        (void)kill(audience->each[i].pid, number);
+    }
+}
+
+/* Returns whether there was a process to stop. */
+static bool stop_jobs(const struct audience *audience) {
+    uint64_t until_ms = now_ms() + STOPS_WITHIN_MS;
+    bool has_job = false;
+    for (uint32_t i = 0; i < audience->count; i++) {
+        const struct listener *job = &audience->each[i];
+        if (job->may_be_stopped && kill(job->pid, SIGSTOP) == 0) {
+            has_job = true;
+            while (now_ms() < until_ms && process_runs(job->pid)) {
                 (void)usleep(LOOK_EVERY_US);
             }
         }
     }
-    signal_each(&family->told[first], count, SIGTERM);
-    if (has_trap_and_jobs) {
+    return has_job;
+}
+
+/* A script's trap may pass its own SIGTERM on to a job. So the jobs are stopped for a moment, if
+ * there is time for that. Two signals that wait for a stopped process merge into one. */
+static void tell(const struct audience *audience, uint64_t kill_ms) {
+    bool has_time = now_ms() + STOPS_WITHIN_MS + TRAP_RUNS_US / 1000 < kill_ms;
+    bool has_shell = false;
+    for (uint32_t i = 0; i < audience->count; i++) {
+        has_shell = has_shell || audience->each[i].is_shell;
+    }
+    bool has_stopped = has_shell && has_time && stop_jobs(audience);
+    signal_all(audience, SIGTERM);
+    if (has_stopped) {
         (void)usleep(TRAP_RUNS_US);
     }
-    signal_each(&family->told[first], count, SIGCONT);
+    signal_all(audience, SIGCONT);
 }
 
-void family_stop_worker(struct family *family) {
-    uint32_t first = family->told_count;
-    if (process_can_be_read()) {
-        note_with_jobs(family->main, family);
-        tell_noted(family, first);
-    } else {
+void family_stop_workers(struct family *family, uint64_t kill_ms) {
+    struct process_list all;
+    if (!process_list_all(kill_ms, &all)) {
         family_stop_group(family); /* a worker behind a shell would get no signal otherwise */
+        return;
     }
-}
-
-void family_stop_orphans(struct family *family) {
-    uint32_t first = family->told_count;
-    if (process_each_child(getpid(), note_with_jobs, family)) {
-        tell_noted(family, first);
-    } else {
-        family_stop_group(family);
-    }
+    struct audience audience = {0};
+    add_children(family, &all, &(struct process){.pid = getpid()}, &audience);
+    free(all.each);
+    tell(&audience, kill_ms);
 }
 
 void family_stop_group(struct family *family) {
@@ -171,11 +188,20 @@ void family_stop_group(struct family *family) {
 
 /* --- SIGKILL --- */
 
-static void kill_child(pid_t pid, void *was_refused) {
-    if (kill(pid, SIGKILL) != 0 && errno == EPERM) {
-        *(bool *)was_refused = true;
+/* Returns false if /proc can't tell which processes those are. */
+static bool kill_children(bool *was_refused) {
+    struct process_list all;
+    if (!process_list_all(UINT64_MAX, &all)) {
+        return false;
     }
-    (void)kill(-pid, SIGKILL);
+    for (size_t i = 0; i < all.count; i++) {
+        if (all.each[i].parent == getpid()) {
+            *was_refused |= kill(all.each[i].pid, SIGKILL) != 0 && errno == EPERM;
+            (void)kill(-all.each[i].pid, SIGKILL);
+        }
+    }
+    free(all.each);
+    return true;
 }
 
 bool family_kill(pid_t main, int *ret_status) {
@@ -183,8 +209,7 @@ bool family_kill(pid_t main, int *ret_status) {
     while (family_reap(main, ret_status)) {
         bool was_refused = kill(-main, SIGKILL) != 0 && errno == EPERM;
         /* Without /proc, a process that has left the group can't be found. */
-        bool finds_all =
-            process_each_child(getpid(), kill_child, &was_refused) || kill(-main, 0) == 0;
+        bool finds_all = kill_children(&was_refused) || kill(-main, 0) == 0;
         if (now_ms() - began_ms >= (was_refused || !finds_all ? REFUSED_WAIT_MS : DEATH_WAIT_MS)) {
             return false;
         }

@@ -106,12 +106,22 @@ struct lease nodes_read_lease(void);
 
 /* --- processes.c --- */
 
-/* Whether /proc is there, and shows the processes of this namespace. */
-bool process_can_be_read(void);
-/* Calls `visit` for each child of the process. Returns false if /proc can't tell. */
-bool process_each_child(pid_t parent, void (*visit)(pid_t child, void *context), void *context);
+struct process {
+    pid_t pid, parent, group;
+    char state; /* as ps shows it; 0 if the process is gone */
+};
+
+struct process_list {
+    struct process *each;
+    size_t count;
+};
+
+/* Lists all processes; the caller frees `each`. Returns false if /proc can't tell, or not before
+ * `until_ms`. */
+bool process_list_all(uint64_t until_ms, struct process_list *ret);
 bool process_is_shell(pid_t pid);
-bool process_runs(pid_t pid); /* it is neither stopped nor dead */
+bool process_is_descendant(pid_t pid); /* of this process */
+bool process_runs(pid_t pid);          /* it is neither stopped nor dead */
 
 /* --- family.c --- */
 
@@ -125,6 +135,7 @@ struct family {
     pid_t told[FAMILY_TOLD_MAX];
     uint32_t told_count;
     bool is_all_told;
+    bool has_passed_sigterm; /* a supervisor's, to the main process */
 };
 
 /* Starts the command in a process group of its own, with the signal mask `mask`. Returns its id. */
@@ -134,10 +145,9 @@ pid_t family_start(char **command, uint64_t epoch, const sigset_t *mask);
 bool family_reap(pid_t main, int *ret_status);
 /* Sends a signal to the main process alone. */
 void family_signal(struct family *family, int number);
-/* Sends SIGTERM to the worker's main process, which may be behind shells, but not to its pool. */
-void family_stop_worker(struct family *family);
-/* After the main process has ended: does the same for each process that has lost its parent. */
-void family_stop_orphans(struct family *family);
+/* Sends SIGTERM to the worker's main process, which may be behind shells, but not to its pool. A
+ * process that has lost its parent counts as a main process too. Returns by `kill_ms`. */
+void family_stop_workers(struct family *family, uint64_t kill_ms);
 void family_stop_group(struct family *family);
 /* Kills every descendant of this process, which must be a subreaper, and waits for their ends.
  * Returns false if one has survived. */
@@ -145,9 +155,10 @@ bool family_kill(pid_t main, int *ret_status);
 
 /* --- signals.c --- */
 
-/* The signals that the keeper has got, and hasn't passed on yet. Zero all but the first field. */
+/* The signals that the keeper has got, and hasn't passed on yet. */
 struct signals {
     pid_t supervisor; /* the process that has started noctua-hold */
+    bool is_in_unit;  /* of systemd */
     bool asks_to_end; /* SIGTERM, SIGINT or SIGQUIT has come */
     struct waiting_signal {
         uint64_t due_ms; /* 0 if the signal doesn't wait */

@@ -49,6 +49,10 @@ static struct lease read_lease(struct keeper *keeper) {
 
 /* --- waiting for the lease --- */
 
+static bool is_long_enough(const struct keeper *keeper, const struct lease *lease) {
+    return lease->until_ms > now_ms() + keeper->options.grace_ms + HOLD_START_MARGIN_MS;
+}
+
 /* Returns STILL_RUNS when the command may start, and otherwise the exit status. */
 static int await_lease(struct keeper *keeper, struct lease *ret) {
     const struct hold_options *options = &keeper->options;
@@ -62,7 +66,7 @@ static int await_lease(struct keeper *keeper, struct lease *ret) {
             say("%s", ret->trouble);
             return HOLD_EXIT_USAGE;
         }
-        if (ret->until_ms > now + options->grace_ms + HOLD_START_MARGIN_MS) {
+        if (is_long_enough(keeper, ret)) {
             keeper->is_emergency = false;
             return STILL_RUNS;
         }
@@ -117,8 +121,19 @@ static uint64_t find_deadline_ms(struct keeper *keeper, const struct run *run,
     return is_ending ? lease->until_ms - KILLS_BEFORE_MS : 0;
 }
 
+static void send_sigterm(const struct keeper *keeper, struct run *run) {
+    if (keeper->options.signals_group) {
+        family_stop_group(&run->family);
+    } else {
+        family_stop_workers(&run->family, run->kill_ms);
+    }
+}
+
 static void begin_to_stop_if_due(struct keeper *keeper, struct run *run) {
     struct lease lease = read_lease(keeper);
+    if (keeper->options.is_once && is_long_enough(keeper, &lease)) {
+        run->lacks_lease = keeper->is_emergency = false; /* nobody would start the job again */
+    }
     uint64_t deadline_ms = find_deadline_ms(keeper, run, &lease);
     if (run->status != STILL_RUNS) {
         /* Processes that the command leaves behind get the grace too. */
@@ -127,7 +142,7 @@ static void begin_to_stop_if_due(struct keeper *keeper, struct run *run) {
         run->kill_ms = deadline_ms;
         run->was_stopped = true;
         systemd_tell_stopping();
-        (keeper->options.signals_group ? family_stop_group : family_stop_worker)(&run->family);
+        send_sigterm(keeper, run);
         if (run->lacks_lease) {
             say("the emergency is over: sent SIGTERM");
         } else {
@@ -143,7 +158,7 @@ static void watch_command(struct keeper *keeper, struct run *run) {
             begin_to_stop_if_due(keeper, run);
         }
         if (run->status != STILL_RUNS) {
-            (keeper->options.signals_group ? family_stop_group : family_stop_orphans)(&run->family);
+            send_sigterm(keeper, run);
         }
         if (run->kill_ms != 0 && now_ms() >= run->kill_ms) {
             return;
@@ -241,6 +256,7 @@ int main(int argc, char **argv) {
     keeper.parent = getpid();
     keeper.parent_group = getpgrp();
     keeper.signals.supervisor = getppid();
+    keeper.signals.is_in_unit = getenv("INVOCATION_ID") != NULL;
     keeper.is_emergency = keeper.options.is_emergency;
     int notifications = systemd_open();
     int signals = signalfd(-1, &all, SFD_CLOEXEC | SFD_NONBLOCK);

@@ -8,60 +8,95 @@
 
 #include "hold.h"
 
-struct process_state {
-    char letter; /* as ps shows it; 0 if the process is gone */
-    long parent;
-};
+#define ANCESTOR_MAX 64
 
-static struct process_state read_state(pid_t pid) {
-    char text[HOLD_TEXT_SIZE];
-    (void)snprintf(text, sizeof text, "/proc/%d/stat", (int)pid);
-    FILE *file = fopen(text, "re");
+/* Returns false if the file can't be read. */
+static bool read_start(pid_t pid, const char *name, char *text, size_t size) {
+    char path[64];
+    (void)snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, name);
+    FILE *file = fopen(path, "re");
     if (file == NULL) {
-        return (struct process_state){0};
+        return false;
     }
-    text[fread(text, 1, sizeof text - 1, file)] = '\0';
+    text[fread(text, 1, size - 1, file)] = '\0';
     (void)fclose(file);
-    const char *end = strrchr(text, ')'); /* the line begins with "PID (NAME) STATE PARENT" */
-    if (end == NULL || strlen(end) <= strlen(") S ")) {
-        return (struct process_state){0};
+    return true;
+}
+
+static struct process read_process(pid_t pid) {
+    char text[HOLD_TEXT_SIZE];
+    /* The line begins with "PID (NAME) STATE PARENT GROUP". */
+    char *at = read_start(pid, "stat", text, sizeof text) ? strrchr(text, ')') : NULL;
+    struct process process = {.pid = pid};
+    if (at != NULL && strlen(at) > strlen(") S ")) {
+        process.state = at[2];
+        process.parent = (pid_t)strtol(at + strlen(") S "), &at, 10);
+        process.group = (pid_t)strtol(at, NULL, 10);
     }
-    return (struct process_state){end[2], strtol(end + strlen(") S "), NULL, 10)};
+    return process;
 }
 
 bool process_runs(pid_t pid) {
-    char letter = read_state(pid).letter;
-    return letter != 0 && letter != 'T' && letter != 'Z';
+    char state = read_process(pid).state;
+    return state != 0 && state != 'T' && state != 'Z';
 }
 
 /* The /proc of another namespace has other numbers for the processes. */
-bool process_can_be_read(void) {
+static bool can_be_read(void) {
     char own[24] = "";
     return readlink("/proc/self", own, sizeof own - 1) > 0 && strtol(own, NULL, 10) == getpid();
 }
 
-bool process_each_child(pid_t parent, void (*visit)(pid_t child, void *context), void *context) {
-    DIR *processes = process_can_be_read() ? opendir("/proc") : NULL;
-    if (processes == NULL) {
-        return false;
-    }
-    for (const struct dirent *at; (at = readdir(processes)) != NULL;) {
-        pid_t pid = (pid_t)strtol(at->d_name, NULL, 10);
-        if (pid > 0 && read_state(pid).parent == parent) {
-            visit(pid, context);
+static bool add_process(struct process_list *list, size_t *room, pid_t pid) {
+    if (list->count == *room) {
+        *room = 2 * *room + 256;
+        struct process *larger = reallocarray(list->each, *room, sizeof *larger);
+        if (larger == NULL) {
+            return false;
         }
+        list->each = larger;
     }
-    (void)closedir(processes);
+    list->each[list->count++] = read_process(pid);
     return true;
 }
 
-/* A script's process has the script's name, so this looks at the program that runs it. */
+bool process_list_all(uint64_t until_ms, struct process_list *ret) {
+    DIR *folder = can_be_read() ? opendir("/proc") : NULL;
+    if (folder == NULL) {
+        return false;
+    }
+    struct process_list list = {0};
+    size_t room = 0;
+    bool is_whole = true;
+    for (const struct dirent *at; is_whole && (at = readdir(folder)) != NULL;) {
+        pid_t pid = (pid_t)strtol(at->d_name, NULL, 10);
+        is_whole = pid <= 0 || (now_ms() < until_ms && add_process(&list, &room, pid));
+    }
+    (void)closedir(folder);
+    if (!is_whole) {
+        free(list.each);
+        return false;
+    }
+    *ret = list;
+    return true;
+}
+
+bool process_is_descendant(pid_t pid) {
+    for (int i = 0; i < ANCESTOR_MAX && pid > 0 && pid != getpid(); i++) {
+        pid = read_process(pid).parent;
+    }
+    return pid == getpid() && can_be_read();
+}
+
+/* A script's process has the script's name, so this looks at the program that runs it. In a
+ * container, even root may not read the link of another user's process. */
 bool process_is_shell(pid_t pid) {
     static const char *const shells[] = {"ash", "bash", "busybox", "dash",
                                          "ksh", "mksh", "sh",      "zsh"};
     char path[64], program[PATH_MAX] = "";
     (void)snprintf(path, sizeof path, "/proc/%d/exe", (int)pid);
-    if (!process_can_be_read() || readlink(path, program, sizeof program - 1) <= 0) {
+    if (!can_be_read() || (readlink(path, program, sizeof program - 1) <= 0 &&
+                           !read_start(pid, "cmdline", program, sizeof program))) {
         return false;
     }
     char *name = strrchr(program, '/') == NULL ? program : strrchr(program, '/') + 1;

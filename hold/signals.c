@@ -14,7 +14,16 @@
 #define HANDED_ON SIGRTMAX
 
 void signals_hand_to_keeper(pid_t keeper, int number) {
-    (void)sigqueue(keeper, HANDED_ON, (union sigval){.sival_int = number});
+    if (sigqueue(keeper, HANDED_ON, (union sigval){.sival_int = number}) != 0) {
+        (void)kill(keeper, number); /* this user's queue of signals is full */
+    }
+}
+
+/* A wrapper may stand between systemd and noctua-hold. A shell, or a sender outside the container
+ * (pid 0), has probably just found both processes by their name. */
+static bool signals_whole_unit(const struct signals *signals, pid_t sender) {
+    bool is_systemd = sender == 1 && signals->is_in_unit;
+    return sender > 0 && (is_systemd || sender == signals->supervisor) && !process_is_shell(sender);
 }
 
 void signals_pause(struct signals *signals) {
@@ -32,7 +41,7 @@ void signals_pause(struct signals *signals) {
     if (waiting->due_ms == 0) {
         waiting->due_ms = now_ms() + KEEP_MS;
     }
-    if (!is_handed_on && info.si_code == SI_USER && info.si_pid == signals->supervisor) {
+    if (!is_handed_on && info.si_code == SI_USER && signals_whole_unit(signals, info.si_pid)) {
         waiting->has_reached_all = true;
     }
 }

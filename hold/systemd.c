@@ -61,6 +61,7 @@ int systemd_open(void) {
     own.size = sizeof own.name;
     /* With only the family given, the kernel chooses an abstract name of five digits. */
     if (own_socket < 0 ||
+        setsockopt(own_socket, SOL_SOCKET, SO_PASSCRED, &(int){1}, sizeof(int)) != 0 ||
         bind(own_socket, (struct sockaddr *)&own.name, sizeof(sa_family_t)) != 0 ||
         getsockname(own_socket, (struct sockaddr *)&own.name, &own.size) != 0) {
         perror("noctua-hold: can't open a socket for systemd's notifications");
@@ -119,11 +120,31 @@ static void relay_message(char *message) {
     }
 }
 
+/* Every process of the machine can reach the socket, so this drops the messages of strangers. */
+static bool receive(char message[MESSAGE_SIZE]) {
+    union {
+        struct cmsghdr header;
+        char bytes[CMSG_SPACE(sizeof(struct ucred))];
+    } control;
+    struct iovec text = {.iov_base = message, .iov_len = MESSAGE_SIZE - 1};
+    struct msghdr envelope = {.msg_iov = &text,
+                              .msg_iovlen = 1,
+                              .msg_control = &control,
+                              .msg_controllen = sizeof control};
+    ssize_t size = own_socket < 0 ? -1 : recvmsg(own_socket, &envelope, 0);
+    const struct cmsghdr *first = size > 0 ? CMSG_FIRSTHDR(&envelope) : NULL;
+    if (first == NULL || first->cmsg_type != SCM_CREDENTIALS) {
+        return false;
+    }
+    struct ucred sender;
+    memcpy(&sender, CMSG_DATA(first), sizeof sender);
+    message[size] = '\0';
+    return sender.uid == geteuid() || process_is_descendant(sender.pid);
+}
+
 int systemd_relay(void) {
     char message[MESSAGE_SIZE];
-    ssize_t size = own_socket < 0 ? -1 : recv(own_socket, message, sizeof message - 1, 0);
-    if (size > 0) {
-        message[size] = '\0';
+    if (receive(message)) {
         relay_message(message);
     }
     if (feed_every_ms == 0 || does_command_feed) {

@@ -2,10 +2,14 @@
  * sets the terminal's modes. The keeper then lends it the terminal. Lending it any earlier would
  * take the terminal from the other programs of a pipeline. */
 #include <fcntl.h>
+#include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "hold.h"
+
+#define LOOK_EVERY_MS 500
+#define LOOK_FOR_MS 100
 
 /* The command that is stopped until it gets the terminal, or 0. */
 static pid_t waiting_main;
@@ -29,9 +33,41 @@ static int find_stop(pid_t main) {
     return has_stopped ? info.si_status : 0;
 }
 
+static bool lacks_terminal(pid_t group) {
+    int terminal = open("/dev/tty", O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (terminal < 0) {
+        return false;
+    }
+    bool lacks = tcgetpgrp(terminal) != group;
+    (void)close(terminal);
+    return lacks;
+}
+
+/* A main process such as timeout(1) ignores the terminal's signals, so only its child is stopped.
+ */
+static bool has_stopped_child(pid_t main) {
+    static uint64_t looked_ms;
+    struct process_list all;
+    if (now_ms() < looked_ms + LOOK_EVERY_MS) {
+        return false;
+    }
+    looked_ms = now_ms();
+    if (!lacks_terminal(main) || !process_list_all(looked_ms + LOOK_FOR_MS, &all)) {
+        return false;
+    }
+    bool has = false;
+    for (size_t i = 0; i < all.count; i++) {
+        const struct process *process = &all.each[i];
+        has = has || (process->group == main && process->pid != main && process->state == 'T');
+    }
+    free(all.each);
+    return has;
+}
+
 void terminal_attend(pid_t owner, pid_t main) {
     int stop = find_stop(main);
-    bool has_asked = stop == SIGTTIN || stop == SIGTTOU;
+    bool has_asked =
+        stop == SIGTTIN || stop == SIGTTOU || (waiting_main != main && has_stopped_child(main));
     waiting_main = has_asked ? main : waiting_main;
     if (waiting_main == main && pass_terminal(owner, main)) {
         waiting_main = 0;

@@ -15,7 +15,7 @@ import time
 import noctua
 import pytest
 from noctua import wait_until
-from test_hold import Handler, holding, node, run, words  # noqa: F401
+from test_hold import Handler, holding, node, run, words, work_in  # noqa: F401
 
 # flake8 takes the fixture `node` for an unused name that the tests define again.
 # flake8: noqa: F811
@@ -81,6 +81,76 @@ def test_each_process_gets_one_sigterm(node, sender):
         assert process.wait(20) == 0
 
 
+def behind(node, script, before=(), inside=()):
+    """In the script, "$@" runs the counter."""
+    node.length_s = 10
+    return holding([*before, *words(node.address), "--grace", "4s", "--", *inside, "bash", "-c", script, "-",
+                    "/usr/bin/python3", "-c", COUNTER], stdout=subprocess.PIPE, text=True)
+
+
+TRAP = 'trap : TERM; "$@"; :'
+AS_NOBODY = {"before": ["setpriv", "--bounding-set=-sys_ptrace"], "inside": ["setpriv", "--reuid=65534"]}
+
+
+@pytest.mark.parametrize("script, wrappers", [
+    ('("$@" &); trap : TERM; while :; do sleep 1; done', {}), (f"set -m; {TRAP}", {}), (TRAP, AS_NOBODY)],
+    ids=["an orphan", "job control", "another user in a container"])
+def test_a_worker_behind_a_script_gets_one_sigterm(node, script, wrappers):
+    if wrappers and os.geteuid() != 0:
+        pytest.skip("needs root")
+    with behind(node, script, **wrappers) as process:
+        read_pids(process)
+        node.length_s = 5
+        assert read_lines(process, 2) == ["main got SIGTERM", "main ends"]
+
+
+@pytest.mark.slow
+def test_a_script_that_has_ignored_its_supervisor_doesnt_shield_its_worker(node):
+    with behind(node, TRAP) as process:
+        read_pids(process)
+        process.terminate()
+        node.grants = False
+        assert read_lines(process, 2) == ["main got SIGTERM", "main ends"]
+
+
+@pytest.mark.slow
+def test_a_supervisors_sigterm_isnt_added_to_that_of_the_lease(node):
+    with counting(node) as process:
+        read_pids(process)
+        node.grants = False
+        assert read_lines(process, 1) == ["main got SIGTERM"]
+        process.terminate()
+        assert read_lines(process, 1) == ["main ends"]
+
+
+def test_a_shell_may_signal_both_processes_by_name(node):
+    shell = ["bash", "-c", '"$@" & read line; kill $! $(pgrep -P $!); wait', "-"]
+    with holding([*shell, *words(node.address), "--", sys.executable, "-c", COUNTER.replace("60", "10")],
+                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        read_pids(process)
+        process.stdin.close()
+        assert read_lines(process, 1) == ["main got SIGTERM"]
+
+
+def test_a_signal_arrives_although_none_can_be_queued(node):
+    with behind(node, 'exec "$@"', before=["prlimit", "--sigpending=0"]) as process:
+        read_pids(process)
+        process.terminate()
+        assert select.select([process.stdout], [], [], 10)[0] and read_lines(process, 1) == ["main got SIGTERM"]
+
+
+@pytest.mark.slow
+def test_many_shells_dont_delay_the_end(node, tmp_path):
+    script = """trap '' TERM; mkfifo "$0.never"; for i in $(seq 900); do (read <>"$0.never") & done
+                while :; do echo "7 $EPOCHREALTIME" >>"$0"; sleep 0.05; done"""
+    with holding([*words(node.address), "--", "bash", "-c", script, tmp_path / "work"], stderr=subprocess.PIPE,
+                 text=True) as process:
+        wait_until(lambda: work_in(tmp_path / "work"), 60, "the command works")
+        node.grants = False
+        assert any("the command has ended" in line for line in process.stderr)
+    assert work_in(tmp_path / "work")[-1][1] < node.until
+
+
 # --- systemd
 
 NOTIFIER = """
@@ -137,6 +207,25 @@ def test_a_unit_is_ready_and_fed_while_it_runs_and_while_it_waits(node, tmp_path
     assert not {"STOPPING=1", "MAINPID=1"} & set(manager.lines)
 
 
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root")
+def test_only_the_command_speaks_for_the_unit(node, tmp_path):
+    def as_nobody(text):
+        return ["setpriv", "--reuid=65534", "/usr/bin/python3", "-c", f"""import os, socket, time
+name = os.environ["NOTIFY_SOCKET"]
+socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM).sendto(b"{text}", name.replace("@", "\\0"))
+time.sleep(0.5)"""]
+
+    manager = Manager(tmp_path / "notify")
+    script = 'echo $NOTIFY_SOCKET; read line; "$@"; sleep 60'
+    with manager.socket, holding([*words(node.address), "--", "sh", "-c", script, "-", *as_nobody("STATUS=own")],
+                                 env=manager.environment, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as unit:
+        assert run(*as_nobody("STATUS=foreign"), env={"NOTIFY_SOCKET": unit.stdout.readline().strip(),
+                                                      "PATH": os.environ["PATH"]}).returncode == 0
+        unit.stdin.close()
+        manager.wait_for(unit.pid, "STATUS=own")
+    assert "STATUS=foreign" not in manager.lines
+
+
 def test_the_shipped_unit_is_valid(tmp_path):
     text = (noctua.ROOT / "deploy" / "examples" / "worker.service").read_text()
     (tmp_path / "worker.service").write_text(text.replace("/usr/bin/noctua-hold", str(noctua.HOLD)))
@@ -175,6 +264,11 @@ def test_a_command_may_use_the_terminal(node):
         expect("one\n", "got one")
         expect("\x1a", "can't be suspended")
         expect("two\n", "got two")
+
+
+def test_a_commands_child_may_use_the_terminal(node):
+    with on_terminal(*words(node.address), "--", "timeout", "60", "sed", "s/one/two/;q") as expect:
+        expect("one\n", "two")
 
 
 def test_a_command_in_the_background_says_that_it_needs_the_terminal(node):
@@ -264,6 +358,16 @@ def test_an_emergency_ends_when_a_quorum_names_a_region(node, switch):
         else:
             node.age_ms = 60_000
             assert not select.select([process.stdout], [], [], 5)[0]
+
+
+@pytest.mark.slow
+def test_a_job_that_began_in_an_emergency_goes_on_under_the_lease(node):
+    node.grants, node.switch, node.age_ms = False, "KEEP", 60_000
+    with holding([*words(node.address), "--once", "--", "sh", "-c", "echo runs; sleep 4"], stdout=subprocess.PIPE,
+                 env={**os.environ, "NOCTUA_EMERGENCY": EAST}) as process:
+        process.stdout.readline()
+        node.grants, node.age_ms = True, 0
+        assert process.wait(20) == 0
 
 
 @pytest.mark.slow
