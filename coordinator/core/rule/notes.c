@@ -93,7 +93,10 @@ static uint64_t find_excuse_ms(const struct situation *is, uint32_t r) {
         bool is_disturbed = is_restarted(is, r) || is_deprived(is, r);
         until_ms = at_most(is, until_ms, (is_disturbed ? LONG_WAIT : 1) * is->confirm_ms);
     }
-    return until_ms > is->now_ms ? until_ms : 0;
+    /* A region that has come back in time needs `confirm` more to count as steady by itself. It
+     * keeps its excuse until then, but not for a second outage. */
+    bool is_back = is->regions[r].standing == STANDING_RETURNED;
+    return until_ms > is->now_ms || is_back ? until_ms : 0;
 }
 
 /* --- How well the users' region serves --- */

@@ -63,6 +63,19 @@ TEST(test_the_users_region_is_not_lost_because_its_parts_were_taken) {
     assert_false(ruling_excuses(&ruling, EAST));
 }
 
+TEST(test_a_region_that_has_come_back_in_time_stays_excused_until_it_fails_again) {
+    restart_the_west();
+    is.move.is_runbook_active = is.move.awaits_runbook = false;
+    judge();
+    pass(CONFIRM_MS / 2);
+    set_standing(WEST, STANDING_RETURNED);
+    pass(CONFIRM_MS / 2);
+    EXPECT(WEST, ALL, NONE);
+    set_standing(WEST, STANDING_FAILING);
+    judge();
+    assert_false(ruling_excuses(&ruling, WEST));
+}
+
 TEST(test_nor_is_a_region_that_recovered_before_the_runbook_stopped_it) {
     begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
     judge();
