@@ -8,7 +8,7 @@ import os
 import time
 
 import psycopg2
-from celery import Celery
+from celery import Celery, signals
 from flask import Flask
 
 JOB_S = 2
@@ -67,6 +67,11 @@ def send_mail(number):
     execute("update orders set is_mailed = true where id = %s", number)
     time.sleep(JOB_S)
     note("finished", number)
+
+
+@signals.before_task_publish.connect(sender="report")
+def note_schedule(**_):
+    note("scheduled", 0)
 
 
 @jobs.task(name="report")

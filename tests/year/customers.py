@@ -35,9 +35,7 @@ class Order(NamedTuple):
 def look_up():
     resolver = dns.resolver.Resolver(configure=False)
     resolver.nameservers = [RESOLVER]
-    with contextlib.suppress(dns.exception.DNSException):
-        return resolver.resolve(SITE, lifetime=PATIENCE_S)[0].address
-    return None
+    return resolver.resolve(SITE, lifetime=PATIENCE_S)[0].address
 
 
 class Customers:
@@ -68,25 +66,25 @@ class Customers:
                 pool.submit(self._order, number)
 
     def _order(self, number):
-        at, address, status = time.time(), look_up(), None
-        if address:
-            with contextlib.suppress(OSError, http.client.HTTPException), \
-                    contextlib.closing(http.client.HTTPConnection(SITE)) as connection:
+        at, address, status = time.time(), None, None
+        try:
+            address = look_up()
+            with contextlib.closing(http.client.HTTPConnection(SITE)) as connection:
                 connection.sock = self._tls.wrap_socket(socket.create_connection((address, 443), PATIENCE_S),
                                                         server_hostname=SITE)
                 connection.request("POST", f"/orders/{number}")
                 status = connection.getresponse().status
-        self.orders.append(Order(at, number, address, status == 200))
+        finally:  # whatever has gone wrong, the order has failed
+            self.orders.append(Order(at, number, address, status == 200))
 
     def _run_pgbench(self):
         script = self._directory / "bulk.sql"
         script.write_text(BULK_UPDATE)
         while not self._is_over.wait(0.5):
-            if address := look_up():
-                with contextlib.suppress(subprocess.TimeoutExpired):
-                    subprocess.run([f"{postgres.BINARIES}/pgbench", "-h", address, "-p", "6432", "-U", "postgres",
-                                    "--no-vacuum", "--time=5", "--rate=30", "--builtin=tpcb-like", f"--file={script}",
-                                    "postgres"], capture_output=True, check=False, timeout=10)
+            with contextlib.suppress(dns.exception.DNSException, subprocess.TimeoutExpired):
+                subprocess.run([f"{postgres.BINARIES}/pgbench", "-h", look_up(), "-p", "6432", "-U", "postgres",
+                                "--no-vacuum", "--time=5", "--rate=30", "--builtin=tpcb-like", f"--file={script}",
+                                "postgres"], capture_output=True, check=False, timeout=10)
 
     def between(self, begin, end):
         return sorted(order for order in list(self.orders) if begin <= order.time < end)

@@ -20,7 +20,6 @@ HERE = Path(__file__).resolve().parent
 SITE = "www.example.com"
 BROKER = "10.2.0.79"
 WEB_PORTS = (8001, 8002)
-BALANCER_RISE_S = 6  # HAProxy, as Patroni's own example configures it, needs two checks 3 s apart
 
 
 def ip(*words):
@@ -200,6 +199,11 @@ auth_file = {self.write("userlist.txt", '"postgres" ""')}
         with contextlib.suppress(OSError):
             return noctua.http_request(f"{self.address}:{port}", "GET", "/")
         return None
+
+    def is_healthy(self):
+        """Asks the region's own address, as a customer would if there were no Noctua."""
+        command = ["curl", "-fsk", "--noproxy", "*", "--max-time", "1", f"https://{self.address}/health"]
+        return subprocess.run(command, capture_output=True, check=False).returncode == 0
 
     def renew_certificate(self, *wrapper):
         issue_certificate(self.shop_directory, self.host, *wrapper)

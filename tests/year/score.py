@@ -10,6 +10,7 @@ from customers import ORDER_EVERY_S, PATIENCE_S
 from processes import TimedOut, wait_until
 
 SECONDS_PER_MOVE = 20
+SAMPLING_S = 1  # how exactly the orders, and the polls of a region, time an outage
 MOST_WAKES = 2
 CALM_S = 15  # an event is over when the customers have been served for this long
 URGENT = ("critical", "error")  # the severities for which PagerDuty calls somebody at night
@@ -28,12 +29,15 @@ class Row:
     jobs_twice: int = 0
     wakes: int = 0
     commands: int = 0
-    is_finished: bool = True  # the person has reached their aim, and the customers are served
+    failed_commands: int = 0
+    is_finished: bool = True  # the customers are served, and where the person wants them
 
     def misses(self):
         """Returns the names of the goals that the event has missed."""
+        allowed_s = self.own_cost_s + SAMPLING_S * (self.own_cost_s > 0) + SECONDS_PER_MOVE * self.moves
         goals = {"finished": self.is_finished,
-                 "service": self.without_service_s <= self.own_cost_s + SECONDS_PER_MOVE * self.moves,
+                 "commands": not self.failed_commands,
+                 "service": self.without_service_s <= allowed_s,
                  "rows": not (self.is_planned and self.rows_lost),
                  "jobs": not (self.is_planned and (self.jobs_lost or self.jobs_twice)),
                  "wakes": self.wakes <= (0 if self.is_planned else MOST_WAKES)}
@@ -61,30 +65,34 @@ def count_moves(orders):
     return len(list(itertools.groupby(stays))) - 1
 
 
-def count_jobs(shop, row, begin, end):
-    queued = {number for number, _, at in shop.jobs("queued") if begin <= at < end}
+def find_faulty_jobs(shop, end):
+    """Returns the numbers of the jobs that were lost, and of those that ran twice."""
+    queued = {number for number, _, at in shop.jobs("queued") if at < end}
 
     def count_finished():
-        return collections.Counter(number for number, _, _ in shop.jobs("finished") if number in queued)
+        return collections.Counter(number for number, _, _ in shop.jobs("finished"))
 
     with contextlib.suppress(TimedOut):
-        wait_until(lambda: len(count_finished()) == len(queued), 60, "the workers catch up")
+        wait_until(lambda: queued <= count_finished().keys(), 60, "the workers catch up")
     finished = count_finished()
-    row.jobs_lost, row.jobs_twice = len(queued) - len(finished), sum(count > 1 for count in finished.values())
+    return queued - finished.keys(), {number for number, count in finished.items() if count > 1}
 
 
 def assert_one_region_works(shop):
-    """No region works while a job of the other region runs."""
+    """No region works while a job of the other region runs, and the schedulers take turns like the workers."""
     began = {(number, region): at for number, region, at in shop.jobs("began")}
-    notes = [note for word in ("began", "finished", "reported") for note in shop.jobs(word)]
+    notes = [note for word in ("began", "finished", "reported", "scheduled") for note in shop.jobs(word)]
     for number, region, end in shop.jobs("finished"):
         assert not [note for note in notes if note[1] != region and began[number, region] < note[2] < end]
+    schedules = shop.jobs("scheduled")
+    assert schedules and all(first[1] == second[1] or second[2] - first[2] > 1
+                             for first, second in itertools.pairwise(schedules))
 
 
-def count_lost_rows(shop, orders):
+def find_lost_rows(shop, orders):
     primary = wait_until(shop.users_region().primary, 60, "the customers' region has a primary")
     kept = wait_until(lambda: primary.ask("select id from orders"), 60, "the orders can be read")
-    return len({order.number for order in orders if order.is_acknowledged} - set(kept))
+    return {order.number for order in orders if order.is_acknowledged} - set(kept)
 
 
 class Score:
@@ -93,31 +101,38 @@ class Score:
     def __init__(self, shop):
         self.shop, self.rows = shop, []
         self.begin, self.pages_seen = time.time(), len(shop.pager.bodies("/v2/enqueue"))
-        self.rows_lost = 0
+        self.counted = collections.defaultdict(set)
+
+    def count_new(self, kind, numbers):
+        new = numbers - self.counted[kind]
+        self.counted[kind] |= new
+        return len(new)
 
     @contextlib.contextmanager
-    def event(self, name, is_planned):
-        """The block plays the event, and sets the row's `own_cost_s`, and `is_finished` if the person gives up."""
+    def event(self, name, is_planned, ends_in=None):
+        """The block plays the event, and sets the row's `own_cost_s`. `ends_in` is where a person wants the shop."""
         shop, row, begun = self.shop, Row(name, is_planned), time.time()
         print(f"{time.strftime('%T')} --- {name}")
         yield row
         row.lasted_s = row.lasted_s or time.time() - begun
         time.sleep(CALM_S + PATIENCE_S)
         try:
-            wait_until(lambda: shop.customers.are_served(CALM_S), 120, "the customers are served")
+            wait_until(lambda: shop.customers.are_served(CALM_S, ends_in and ends_in.address), 120,
+                       "the customers are served")
         except TimedOut:
             row.is_finished = False
         end = time.time() - PATIENCE_S
         orders = shop.customers.between(self.begin, end)
         row.without_service_s = ORDER_EVERY_S * sum(not order.is_acknowledged for order in orders)
         row.moves = count_moves(orders)
-        lost = count_lost_rows(shop, shop.customers.between(0, end))
-        row.rows_lost, self.rows_lost = lost - self.rows_lost, lost
-        count_jobs(shop, row, self.begin, end)
+        row.rows_lost = self.count_new("rows", find_lost_rows(shop, shop.customers.between(0, end)))
+        lost, twice = find_faulty_jobs(shop, end)
+        row.jobs_lost, row.jobs_twice = self.count_new("lost", lost), self.count_new("twice", twice)
         assert_one_region_works(shop)
         pages = shop.pager.bodies("/v2/enqueue")
         wakes = [text for index, text in find_wakes(pages) if index >= self.pages_seen]
-        row.wakes, row.commands = len(wakes), sum(at >= begun for at in shop.typed)
+        results = [has_worked for at, has_worked in shop.typed if at >= begun]
+        row.wakes, row.commands, row.failed_commands = len(wakes), len(results), results.count(False)
         print(*(f"woken: {text}" for text in wakes), *describe_outages(orders), row, sep="\n")
         self.begin, self.pages_seen = end, len(pages)
         self.rows.append(row)

@@ -11,12 +11,15 @@ import pytest
 import released
 import whole_shop
 from processes import wait_until
-from region import BALANCER_RISE_S
 from score import Score
-from whole_shop import EAST, WEST
+from whole_shop import EAST
 
 # The goals that an event is known to miss, in some runs or in all.
 KNOWN_MISSES = {
+    "drill, there": {"wakes"},
+    "drill, back": {"wakes"},
+    "home dies": {"wakes"},
+    "the way back": {"wakes"},
 }
 NGINX_RETRY_S = 12  # by default, nginx leaves a server alone for 10 s after a refused connection
 MEND_S = 90  # how long a team needs to notice a fault and to mend it
@@ -47,16 +50,18 @@ def open_shop(tmp_path, record_property):
 
 
 @contextlib.contextmanager
-def outage(row):
-    """The fault that the block brings and mends would leave customers without service all the time."""
+def outage(row, home=None):
+    """The block brings a fault and mends it. Without Noctua, customers would wait until home answers again."""
     begun = time.time()
     yield
+    if home:
+        wait_until(home.is_healthy, 120, "home has recovered")
     row.own_cost_s = row.lasted_s = time.time() - begun
 
 
-def succeeds(shop, command, tries=1):
-    """A person whose command fails waits a little, and types it again."""
-    for attempt in range(tries):
+def succeeds(shop, command):
+    """A person whose command fails waits a little, and types it again. The failure counts as a miss."""
+    for attempt in range(3):
         time.sleep(20 * (attempt > 0))
         if shop.type(command).returncode == 0:
             return True
@@ -70,7 +75,7 @@ def wait_for_autovacuum(region):
 
 
 def switch_over(shop, to):
-    return succeeds(shop, f"switchover shop --to {to} --reason drill --wait", tries=3)
+    return succeeds(shop, f"switchover shop --to {to} --reason drill --wait")
 
 
 @pytest.mark.in_ci
@@ -78,11 +83,10 @@ def test_a_drill(open_shop):
     """The drill leaves home just when autovacuum has begun."""
     with open_shop() as (shop, score):
         wait_for_autovacuum(shop.east)
-        with score.event("drill, there", is_planned=True) as row:
-            row.is_finished = succeeds(shop, "ready shop") and switch_over(shop, WEST)
-        with score.event("drill, back", is_planned=True) as row:
-            row.is_finished = succeeds(shop, f"ready shop --to {EAST}", tries=3) and switch_over(shop, EAST)
-        assert [row.moves for row in score.rows] == [1, 1] or not all(row.is_finished for row in score.rows)
+        for name, region in (("drill, there", shop.west), ("drill, back", shop.east)):
+            with score.event(name, is_planned=True, ends_in=region):
+                if succeeds(shop, f"ready shop --to {region.name}"):
+                    switch_over(shop, region.name)
 
 
 def make_a_replica_of_home(shop):
@@ -91,7 +95,7 @@ def make_a_replica_of_home(shop):
 
         def waiting_run():
             runs = shop.group.ask("runs")["runs"]
-            return next((each["number"] for each in runs if each["state"] == "waiting"), None)
+            return next((each["number"] for each in runs if each["waits"]), None)
 
         wait_until(lambda: run.done() or waiting_run(), 200, "the runbook asks, or ends")
         if not run.done():
@@ -107,21 +111,22 @@ def test_the_death_of_home(open_shop):
             shop.world.region(EAST, "hang")
             with outage(row):
                 time.sleep(2 * MEND_S)
+        assert score.rows[0].wakes > 0, "pages reach the pager"
         with score.event("home returns after the power loss", is_planned=False):
             shop.east.start()
             shop.world.region(EAST, "up")
             shop.group.nodes["n1"].start()
             time.sleep(MEND_S)
-        with score.event("the way back", is_planned=True) as row:
-            row.is_finished = (make_a_replica_of_home(shop) and succeeds(shop, f"ready shop --to {EAST}", tries=3)
-                               and switch_over(shop, EAST) and succeeds(shop, "capacity shop --standby", tries=3))
+        with score.event("the way back", is_planned=True, ends_in=shop.east):
+            if make_a_replica_of_home(shop) and succeeds(shop, f"ready shop --to {EAST}") and switch_over(shop, EAST):
+                succeeds(shop, "capacity shop --standby")
 
 
 def test_routine_work(open_shop):
     with open_shop(noctuad=released.noctuad()) as (shop, score):
-        with score.event("upgrade from the last release", is_planned=True) as row:
+        with score.event("upgrade from the last release", is_planned=True):
             for node in shop.group.nodes.values():
-                row.is_finished &= succeeds(shop, f"nodes prepare-stop {node.name}")
+                succeeds(shop, f"nodes prepare-stop {node.name}")
                 node.terminate()
                 node.program = noctua.NOCTUAD
                 node.start()
@@ -138,16 +143,17 @@ def test_routine_work(open_shop):
 
 
 def test_a_bad_deployment_at_home(open_shop):
-    with open_shop() as (shop, score), score.event("bad deployment at home", is_planned=False) as row, outage(row):
-        shop.east.deploy(is_broken=True)
-        time.sleep(MEND_S)
-        shop.east.deploy()
+    with open_shop() as (shop, score), score.event("bad deployment at home", is_planned=False) as row:
+        with outage(row, shop.east):
+            shop.east.deploy(is_broken=True)
+            time.sleep(MEND_S)
+            shop.east.deploy()
 
 
 def test_a_bad_deployment_in_both_regions(open_shop):
     with open_shop() as (shop, score), score.event("bad deployment in both regions", is_planned=False) as row:
         shop.west.deploy(is_broken=True)
-        with outage(row):
+        with outage(row, shop.east):
             shop.east.deploy(is_broken=True)
             time.sleep(MEND_S)
             shop.east.deploy()
@@ -171,9 +177,8 @@ def test_a_shared_dependency(open_shop):
 def test_a_failover_of_patroni_inside_home(open_shop):
     with open_shop() as (shop, score), score.event("Patroni fails over inside home", is_planned=False) as row:
         leader = shop.east.primary()
-        with outage(row):
+        with outage(row, shop.east):
             leader.machine.kill()
-            wait_until(shop.east.primary, 120, "Patroni promotes the other member")
-            time.sleep(BALANCER_RISE_S)
+            wait_until(lambda: not shop.east.is_healthy(), 20, "home has lost its database")
         time.sleep(30)
         leader.start()

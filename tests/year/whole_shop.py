@@ -46,7 +46,7 @@ def spec_of_the_guide():
 class Shop:
     def __init__(self, directory, running, noctuad):
         self.directory, self.running = directory, running
-        self.typed = []  # the times of the commands
+        self.typed = []  # the time of each command, and whether it has worked
         (directory / "jobs").touch()
         self.make_network()
         self.pager = Receiver()
@@ -153,12 +153,12 @@ alarm: {{pagerduty: "file:pagerduty", pagerduty_url: {self.pager.url}/v2/enqueue
         wait_until(lambda: self.group.ctl("ready", "shop", check=False).returncode == 0, 120, "`ready` passes")
         wait_until(lambda: self.jobs("finished") and self.customers.are_served(5), 60, "the shop works")
 
-    def type(self, command, timeout=180):
+    def type(self, command, timeout=180, may_fail=False):
         """A person types the command. Nobody is there to answer its question, so `--yes` does that."""
-        self.typed.append(time.time())
-        words = shlex.split(command)
+        began, words = time.time(), shlex.split(command)
         asks = words[0] in ("switchover", "run") or "--standby" in words
         done = self.group.ctl(*words, *["--yes"] * asks, check=False, timeout=timeout)
+        self.typed.append((began, done.returncode == 0 or may_fail))
         print(f"{time.strftime('%T')} $ noctuactl {command}\n{done.stdout}{done.stderr}")
         return done
 
