@@ -17,6 +17,7 @@
 /* If a process may not be killed, it only gets this long to end by itself. */
 #define REFUSED_WAIT_MS 500
 #define LOOK_EVERY_US 5000
+#define SIBLING_MAX 16 /* with more looks, a script with many children would delay SIGKILL */
 /* See tell. */
 #define STOPS_WITHIN_MS 100
 #define TRAP_RUNS_US 200000
@@ -107,6 +108,24 @@ struct audience {
     uint32_t count;
 };
 
+/* In `worker | tee log`, the worker would die of SIGPIPE without its reader. The reader ends by
+ * itself after the worker. */
+static bool reads_from_sibling(const struct process_list *all, const struct process *reader) {
+    ino_t input = process_pipe(reader->pid, STDIN_FILENO);
+    for (size_t i = 0, looks = 0; input != 0 && i < all->count && looks < SIBLING_MAX; i++) {
+        const struct process *other = &all->each[i];
+        if (other->parent != reader->parent || other == reader) {
+            continue;
+        }
+        looks++;
+        if (process_pipe(other->pid, STDOUT_FILENO) == input ||
+            process_pipe(other->pid, STDERR_FILENO) == input) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Adds the children that aren't told yet. A shell runs its trap only when its foreground job has
  * ended, and passes no signal on by itself. So a shell's children need their own SIGTERM. */
 static void add_children(struct family *family, const struct process_list *all,
@@ -114,7 +133,7 @@ static void add_children(struct family *family, const struct process_list *all,
     for (size_t i = 0; i < all->count; i++) {
         const struct process *child = &all->each[i];
         if (child->parent != parent->pid || is_told(family, child->pid) ||
-            family->told_count == FAMILY_TOLD_MAX) {
+            family->told_count == FAMILY_TOLD_MAX || reads_from_sibling(all, child)) {
             continue;
         }
         bool is_shell = process_is_shell(child->pid);
@@ -177,6 +196,13 @@ void family_stop_workers(struct family *family, uint64_t kill_ms) {
     add_children(family, &all, &(struct process){.pid = getpid()}, &audience);
     free(all.each);
     tell(&audience, kill_ms);
+}
+
+void family_stop_script(struct family *family) {
+    if (!is_told(family, family->main) && !family->has_passed_sigterm) {
+        family_signal(family, SIGTERM);
+    }
+    family->told[family->told_count++] = family->main;
 }
 
 void family_stop_group(struct family *family) {

@@ -40,14 +40,21 @@ struct hold_node {
     char host[HOLD_TEXT_SIZE], port[6];
 };
 
+/* Which processes get SIGTERM when the lease ends. */
+enum hold_audience {
+    HOLD_TO_WORKERS, /* see family_stop_workers */
+    HOLD_TO_GROUP,   /* the command's whole process group */
+    HOLD_TO_SCRIPT,  /* the command alone, even if it is a shell */
+};
+
 struct hold_options {
     const char *service, *region;
     struct hold_node nodes[HOLD_NODE_MAX];
     uint32_t node_count;
     uint64_t grace_ms;
     bool is_once;
-    bool signals_group; /* SIGTERM goes to the command's whole process group */
-    bool is_emergency;  /* HOLD_EMERGENCY_VARIABLE names this region */
+    enum hold_audience audience;
+    bool is_emergency; /* HOLD_EMERGENCY_VARIABLE names this region */
     char **command;
 };
 
@@ -120,6 +127,8 @@ struct process_list {
  * `until_ms`. */
 bool process_list_all(uint64_t until_ms, struct process_list *ret);
 bool process_is_shell(pid_t pid);
+/* Returns the inode of the pipe that is this file descriptor of the process, or 0. */
+ino_t process_pipe(pid_t pid, int descriptor);
 bool process_is_descendant(pid_t pid); /* of this process */
 bool process_runs(pid_t pid);          /* it is neither stopped nor dead */
 
@@ -148,6 +157,8 @@ void family_signal(struct family *family, int number);
 /* Sends SIGTERM to the worker's main process, which may be behind shells, but not to its pool. A
  * process that has lost its parent counts as a main process too. Returns by `kill_ms`. */
 void family_stop_workers(struct family *family, uint64_t kill_ms);
+/* Sends SIGTERM to the main process alone. Call it before the other two, and only once. */
+void family_stop_script(struct family *family);
 void family_stop_group(struct family *family);
 /* Kills every descendant of this process, which must be a subreaper, and waits for their ends.
  * Returns false if one has survived. */

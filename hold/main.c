@@ -122,8 +122,10 @@ static uint64_t find_deadline_ms(struct keeper *keeper, const struct run *run,
 }
 
 static void send_sigterm(const struct keeper *keeper, struct run *run) {
-    if (keeper->options.signals_group) {
+    if (keeper->options.audience == HOLD_TO_GROUP) {
         family_stop_group(&run->family);
+    } else if (keeper->options.audience == HOLD_TO_SCRIPT && run->status == STILL_RUNS) {
+        family_stop_script(&run->family);
     } else {
         family_stop_workers(&run->family, run->kill_ms);
     }
@@ -136,7 +138,7 @@ static void begin_to_stop_if_due(struct keeper *keeper, struct run *run) {
     }
     uint64_t deadline_ms = find_deadline_ms(keeper, run, &lease);
     if (run->status != STILL_RUNS) {
-        /* Processes that the command leaves behind get the grace too. */
+        say("the command has left processes behind: sending them SIGTERM");
         run->kill_ms = deadline_ms != 0 ? deadline_ms : now_ms() + keeper->options.grace_ms;
     } else if (deadline_ms != 0) {
         run->kill_ms = deadline_ms;

@@ -18,7 +18,8 @@ static const char help[] =
     "  --region REGION     this region (default: $AWS_REGION)\n"
     "  --grace TIME        from SIGTERM to SIGKILL, such as 500ms, 10s or 1m (5s)\n"
     "  --once              for cron jobs: wait only 5 s for the lease, and never start again\n"
-    "  --signal-group      send SIGTERM to all of COMMAND's processes, not just the main one\n\n"
+    "  --signal-group      send SIGTERM to all of COMMAND's processes, not just the main one\n"
+    "  --signal-script     send SIGTERM only to a script, which passes it on by itself\n\n"
     "COMMAND gets the lease's epoch as NOCTUA_EPOCH.\n"
     "If the nodes have lost their quorum, " HOLD_EMERGENCY_VARIABLE "=REGION lets COMMAND run in\n"
     "that region without the lease, until a node with a quorum names an active region.\n"
@@ -97,7 +98,10 @@ static void take_option(int letter, const char *word, struct hold_options *optio
         options->is_once = true;
         break;
     case 's':
-        options->signals_group = true;
+        options->audience = HOLD_TO_GROUP;
+        break;
+    case 'S':
+        options->audience = HOLD_TO_SCRIPT;
         break;
     case 'h':
     case 'v':
@@ -108,11 +112,15 @@ static void take_option(int letter, const char *word, struct hold_options *optio
 }
 
 void options_parse(int argc, char **argv, struct hold_options *ret) {
-    static const struct option known[] = {
-        {"node", required_argument, NULL, 'n'},   {"region", required_argument, NULL, 'r'},
-        {"grace", required_argument, NULL, 'g'},  {"once", no_argument, NULL, 'o'},
-        {"signal-group", no_argument, NULL, 's'}, {"help", no_argument, NULL, 'h'},
-        {"version", no_argument, NULL, 'v'},      {NULL, 0, NULL, 0}};
+    static const struct option known[] = {{"node", required_argument, NULL, 'n'},
+                                          {"region", required_argument, NULL, 'r'},
+                                          {"grace", required_argument, NULL, 'g'},
+                                          {"once", no_argument, NULL, 'o'},
+                                          {"signal-group", no_argument, NULL, 's'},
+                                          {"signal-script", no_argument, NULL, 'S'},
+                                          {"help", no_argument, NULL, 'h'},
+                                          {"version", no_argument, NULL, 'v'},
+                                          {NULL, 0, NULL, 0}};
     *ret = (struct hold_options){.region = getenv("AWS_REGION"), .grace_ms = 5000};
     for (int at = optind, letter; (letter = getopt_long(argc, argv, "-:h", known, NULL)) != -1;
          at = optind) {

@@ -88,6 +88,15 @@ bool process_is_descendant(pid_t pid) {
     return pid == getpid() && can_be_read();
 }
 
+ino_t process_pipe(pid_t pid, int descriptor) {
+    static const char prefix[] = "pipe:[";
+    char path[64], target[64] = "";
+    (void)snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)pid, descriptor);
+    bool is_pipe = readlink(path, target, sizeof target - 1) > 0 &&
+                   strncmp(target, prefix, strlen(prefix)) == 0;
+    return is_pipe ? (ino_t)strtoull(target + strlen(prefix), NULL, 10) : 0;
+}
+
 /* A script's process has the script's name, so this looks at the program that runs it. In a
  * container, even root may not read the link of another user's process. */
 bool process_is_shell(pid_t pid) {

@@ -77,14 +77,15 @@ def test_each_process_gets_one_sigterm(node, sender):
         else:
             for pid in [process.pid, keeper, *pids] if sender == "systemd" else [process.pid]:
                 os.kill(pid, signal.SIGTERM)
-        assert sorted(process.stdout.read().splitlines()) == ["main ends", "main got SIGTERM", "pool ends", "pool got SIGTERM"]
+        lines = sorted(process.stdout.read().splitlines())
+        assert lines == ["main ends", "main got SIGTERM", "pool ends", "pool got SIGTERM"]
         assert process.wait(20) == 0
 
 
-def behind(node, script, before=(), inside=()):
+def behind(node, script, before=(), inside=(), options=()):
     """In the script, "$@" runs the counter."""
     node.length_s = 10
-    return holding([*before, *words(node.address), "--grace", "4s", "--", *inside, "bash", "-c", script, "-",
+    return holding([*before, *words(node.address), "--grace", "4s", *options, "--", *inside, "bash", "-c", script, "-",
                     "/usr/bin/python3", "-c", COUNTER], stdout=subprocess.PIPE, text=True)
 
 
@@ -93,8 +94,9 @@ AS_NOBODY = {"before": ["setpriv", "--bounding-set=-sys_ptrace"], "inside": ["se
 
 
 @pytest.mark.parametrize("script, wrappers", [
-    ('("$@" &); trap : TERM; while :; do sleep 1; done', {}), (f"set -m; {TRAP}", {}), (TRAP, AS_NOBODY)],
-    ids=["an orphan", "job control", "another user in a container"])
+    ('("$@" &); trap : TERM; while :; do sleep 1; done', {}), (f"set -m; {TRAP}", {}), (TRAP, AS_NOBODY),
+    ('"$@" 2>&1 | cat | cat', {}), ('exec > >(cat); trap : TERM; "$@"', {})],
+    ids=["an orphan", "job control", "another user in a container", "a pipeline", "a script's logger"])
 def test_a_worker_behind_a_script_gets_one_sigterm(node, script, wrappers):
     if wrappers and os.geteuid() != 0:
         pytest.skip("needs root")
@@ -102,6 +104,15 @@ def test_a_worker_behind_a_script_gets_one_sigterm(node, script, wrappers):
         read_pids(process)
         node.length_s = 5
         assert read_lines(process, 2) == ["main got SIGTERM", "main ends"]
+
+
+@pytest.mark.slow
+def test_an_option_leaves_the_signals_to_a_script(node):
+    script = """ "$@" & worker=$!; trap 'sleep 1; echo deregistered; kill $worker; wait; exit' TERM; wait"""
+    with behind(node, script, options=["--signal-script"]) as process:
+        read_pids(process)
+        node.length_s = 5
+        assert read_lines(process, 4) == ["deregistered", "main got SIGTERM", "main ends", "pool got SIGTERM"]
 
 
 @pytest.mark.slow
