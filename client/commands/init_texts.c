@@ -174,6 +174,9 @@ static void write_service(const struct init_group *group, const char *key_name,
         "            %s: home." PLACEHOLDER_DOMAIN "\n"
         "            %s: standby." PLACEHOLDER_DOMAIN "\n",
         WORD(group->regions[2]), key_name, group->regions[0], home, standby);
+    buffer_append_text(out, "    policy:\n"
+                            "      # The shortest time between two automatic moves.\n"
+                            "      cooldown: 2m\n");
 }
 
 void init_write_spec(const struct init_group *group, const char *key_name, struct buffer *out) {

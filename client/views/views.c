@@ -397,6 +397,17 @@ static void print_rows_of_moves(const json_t *moves, FILE *out) {
     }
 }
 
+/* No node can tell a dead primary from one that only users still reach. */
+static void print_assumption_of_loss(const json_t *moves, FILE *out) {
+    for (size_t i = 0; i < json_array_size(moves); i++) {
+        if (json_is_true(json_object_get(json_array_get(moves, i), "lost_assumes_death"))) {
+            prose_print(out, "If the old primary was only cut off from the nodes, the writes that "
+                             "it took meanwhile are lost too. A lease ends such writes.");
+            return;
+        }
+    }
+}
+
 static void print_blocked_failovers(const json_t *events, FILE *out) {
     for (size_t i = 0; i < json_array_size(events); i++) {
         const json_t *event = json_array_get(events, i);
@@ -409,6 +420,7 @@ static void print_blocked_failovers(const json_t *events, FILE *out) {
 
 void view_history(const json_t *document, FILE *out) {
     table_show(table_of(history_columns, document, "moves"), out);
+    print_assumption_of_loss(json_object_get(document, "moves"), out);
     print_rows_of_moves(json_object_get(document, "moves"), out);
     print_blocked_failovers(json_object_get(document, "blocked"), out);
     const json_t *damage = json_object_get(document, "damage");

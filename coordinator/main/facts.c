@@ -98,6 +98,12 @@ static struct source_doubts find_alarm_doubts(const void *context, uint32_t serv
     return cloudwatch_checks_doubts(node->observer.cloudwatch, service, region, check);
 }
 
+static const struct database_warnings *find_database_warnings(const void *context, uint32_t service,
+                                                              uint32_t database, uint32_t region) {
+    const struct noctuad *node = context;
+    return database_watch_warnings(node->database_watch, service, database, region);
+}
+
 /* --- what every node knows --- */
 
 static bool is_paged(const void *context, enum alarm alarm, const char *service) {
@@ -241,6 +247,7 @@ static void gather_facts(struct noctuad *node, const struct state *state, struct
         ret->target = find_target;
         ret->check_doubt = find_check_doubt;
         ret->alarm_doubts = find_alarm_doubts;
+        ret->database_warnings = find_database_warnings;
         ret->copies = find_copies;
         ret->run_trouble = find_run_trouble;
         ret->latch = find_latch;

@@ -62,11 +62,11 @@ static const struct {
     [CORE_PLAN] = {EXIT_CODE_INTERNAL, "This is a defect: keep the log and report it", NULL, ""},
     [CORE_NO_FENCE] = {EXIT_CODE_REFUSED, "First: ", advice_adopt, ""},
     [CORE_SPEC] = {EXIT_CODE_USAGE, "Check it: ", advice_spec_validate, ""},
-    [CORE_SPEC_IN_USE] =
-        {EXIT_CODE_REFUSED,
-         "Wait for the open move, or cancel it. If no move is open, keep the home and "
-         "the active region of a live service, or release the service first: ",
-         advice_release_service, ""},
+    [CORE_SPEC_IN_USE] = {EXIT_CODE_REFUSED,
+                          "Wait for the open move, which `noctuactl status` shows, or end it with "
+                          "`noctuactl cancel`. If no move is open, keep the home and "
+                          "the active region of a live service, or release the service first: ",
+                          advice_release_service, ""},
     [CORE_MALFORMED] = {EXIT_CODE_USAGE, "Check names, times and limits", NULL, ""},
     [CORE_INVARIANT] = {EXIT_CODE_INTERNAL,
                         "Automation was stopped. This is a defect: keep the log and report it",

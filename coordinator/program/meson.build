@@ -5,6 +5,7 @@ program_dep = declare_dependency(
     'content.c',
     'head.c',
     'output.c',
+    'processes.c',
     'query.c',
     'record.c',
     'report.c',

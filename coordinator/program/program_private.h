@@ -42,6 +42,17 @@ uint16_t head_machine(const char *bytes, size_t size_bytes);
 const char *head_read(const char *bytes, size_t size_bytes, uint16_t own_machine,
                       struct program_head *ret);
 
+/* processes.c: sends a signal to each process that `is_meant` selects. Returns whether there was
+ * one. */
+bool processes_signal(bool (*is_meant)(pid_t pid, pid_t relative), pid_t relative,
+                      int signal_number);
+/* The same for a program and all that it has started, apart from the caller. They are found by
+ * session and not by process group, because programs such as timeout(1) make a group of their own.
+ * No stranger can be in the session until its leader has been waited for. */
+bool processes_signal_session(pid_t session, int signal_number);
+/* If memory runs out, the kernel must end this process, and its later children, before the node. */
+void processes_offer_to_oom_killer(pid_t pid);
+
 /* runner.c: program_start passes the record to the runner as descriptor 3, with the arguments
  * below. The runner's environment is the one that the program gets. */
 #define RUNNER_NAME "noctua-program" /* its argv[0], by which the executable knows what to be */

@@ -24,6 +24,7 @@ struct stream {
 
 struct program_query {
     pid_t pid;
+    bool has_succeeded;
     struct stream output, errors;
 };
 
@@ -76,6 +77,7 @@ enum error_code program_query_start(const struct program_request *request, const
     (void)close(fds[STDOUT_FILENO]);
     (void)close(fds[STDERR_FILENO]);
     if (failure == 0) {
+        processes_offer_to_oom_killer(query->pid);
         *ret = query;
         return ERROR_OK;
     }
@@ -113,6 +115,7 @@ bool program_query_has_ended(struct program_query *query, const char **ret_outpu
                                         end.si_code == CLD_EXITED ? PROGRAM_EXITED : PROGRAM_KILLED,
                                     .number = end.si_status};
     if (program_succeeded(&report)) {
+        query->has_succeeded = true;
         *ret_output = query->output.text;
         return true;
     }
@@ -130,6 +133,9 @@ void program_query_destroy(struct program_query *query) {
     }
     if (query->pid > 0) {
         (void)kill(-query->pid, SIGKILL);
+        if (!query->has_succeeded) { /* the search is too slow for every reading */
+            (void)processes_signal_session(query->pid, SIGKILL);
+        }
         killed[killed_count++] = query->pid;
         reap_killed();
     }

@@ -3,7 +3,6 @@
  * descriptor 3, no other descriptors, and the program's environment. */
 #include "program_private.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
@@ -82,10 +81,7 @@ static _Noreturn void become_program(char **arguments, int output, int failure) 
     (void)sigprocmask(SIG_SETMASK, &none, NULL);
     (void)setpgid(0, 0);
     (void)prctl(PR_SET_PDEATHSIG, SIGKILL); /* if the runner died, nobody would end the program */
-    int fd = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        (void)!write(fd, "500", 3); /* the OOM killer must choose the program before the node */
-    }
+    processes_offer_to_oom_killer(getpid());
     if (chdir("/") == 0 && dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0) {
         (void)execv(arguments[0], arguments);
     }
@@ -117,36 +113,11 @@ static int start_program(struct runner *r, char **arguments) {
     return failure;
 }
 
-/* Sends a signal to each process that `is_meant` selects. Returns whether there was one. */
-static bool signal_processes(bool (*is_meant)(pid_t pid), int signal_number) {
-    DIR *processes = opendir("/proc");
-    bool is_anybody = false;
-    if (processes == NULL) {
-        return false;
-    }
-    for (struct dirent *entry = readdir(processes); entry != NULL; entry = readdir(processes)) {
-        uint64_t pid = 0;
-        if (text_to_u64(entry->d_name, 1, INT32_MAX, &pid) && is_meant((pid_t)pid)) {
-            (void)kill((pid_t)pid, signal_number);
-            is_anybody = true;
-        }
-    }
-    (void)closedir(processes);
-    return is_anybody;
-}
-
-/* Selects the program and all that it has started. They are found by session and not by process
- * group, because programs such as timeout(1) make a group of their own. No stranger can be in this
- * session: its id is the runner's pid, which isn't reused while the runner lives. */
-static bool is_in_session(pid_t pid) {
-    return pid != getpid() && getsid(pid) == getpid();
-}
-
 static void end_all(struct runner *r, uint64_t now_ms) {
     if (!r->is_ending) {
         r->is_ending = true;
         r->kill_ms = now_ms + (r->timeout_ms < GRACE_MAX_MS ? r->timeout_ms : GRACE_MAX_MS);
-        (void)signal_processes(is_in_session, SIGTERM);
+        (void)processes_signal_session(getpid(), SIGTERM);
     }
 }
 
@@ -175,7 +146,7 @@ static void read_signals(struct runner *r, uint64_t now_ms) {
 }
 
 static bool is_over(const struct runner *r, uint64_t now_ms) {
-    return (r->has_left && !signal_processes(is_in_session, 0)) ||
+    return (r->has_left && !processes_signal_session(getpid(), 0)) ||
            (r->is_ending && now_ms >= r->kill_ms + GIVE_UP_MS);
 }
 
@@ -207,7 +178,7 @@ static void watch(struct runner *r) {
             end_all(r, now_ms); /* ends the processes that the program has left behind */
         }
         if (r->is_ending && now_ms >= r->kill_ms) {
-            (void)signal_processes(is_in_session, SIGKILL);
+            (void)processes_signal_session(getpid(), SIGKILL);
         }
         if (r->is_unsaved && now_ms >= r->saved_ms + SAVE_EVERY_MS) {
             save(r);
@@ -292,7 +263,7 @@ int program_run(int argc, char **argv) {
 /* --- ending all runners, from a container's init --- */
 
 /* /proc/PID/stat begins "PID (NAME) STATE PARENT". */
-static bool is_own_runner(pid_t pid) {
+static bool is_runner_of(pid_t pid, pid_t parent) {
     char path[32], expected[48], stat[96] = "";
     (void)snprintf(path, sizeof path, "/proc/%d/stat", pid);
     size_t length = (size_t)snprintf(expected, sizeof expected, "%d (" RUNNER_NAME ") ", pid);
@@ -301,11 +272,11 @@ static bool is_own_runner(pid_t pid) {
         (void)!read(fd, stat, sizeof stat - 1);
         (void)close(fd);
     }
-    return strncmp(stat, expected, length) == 0 && strtol(stat + length + 1, NULL, 10) == getpid();
+    return strncmp(stat, expected, length) == 0 && strtol(stat + length + 1, NULL, 10) == parent;
 }
 
 /* Finds the runners in /proc and not by their records, because a failed disk may be the reason why
  * the daemon has ended. */
 void program_interrupt_children(void) {
-    (void)signal_processes(is_own_runner, RUNNER_INTERRUPT_SIGNAL);
+    (void)processes_signal(is_runner_of, getpid(), RUNNER_INTERRUPT_SIGNAL);
 }

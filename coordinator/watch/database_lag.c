@@ -1,66 +1,10 @@
-/* Parses the answers of a database's program, and measures lags with them (database_lag.h). */
+/* Measures lags with the answers of a database's program (database_lag.h). */
 #include "database_lag.h"
 
 #include <assert.h>
-#include <jansson.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
-
-/* --- the program's output --- */
-
-/* Returns false unless the value is absent, or a whole number from 0 to `highest`. */
-static bool read_number(const json_t *value, uint64_t highest, uint64_t *ret) {
-    *ret = value == NULL ? UINT64_MAX : (uint64_t)json_integer_value(value);
-    return value == NULL || (json_is_integer(value) && *ret <= highest);
-}
-
-/* Returns NULL, or what is wrong with the object. */
-static const char *read_object(const struct spec *spec, json_t *object,
-                               struct database_answer *ret) {
-    const char *role = "", *obstacle = "";
-    json_t *position = NULL, *lag = NULL, *followers = NULL;
-    if (json_unpack(object, "{s:s, s?s, s?o, s?o, s?o !}", "role", &role, "obstacle", &obstacle,
-                    "position", &position, "lag_ms", &lag, "followers", &followers) != 0) {
-        return "it needs `role`, and may have `position`, `lag_ms`, `followers` and `obstacle`";
-    }
-    ret->role = DATABASE_PRIMARY;
-    while (database_answers(ret->role) && !text_equal(role, database_role_text(ret->role))) {
-        ret->role--;
-    }
-    if (!database_answers(ret->role)) {
-        return "`role` must be primary, standby or changing";
-    }
-    if (!read_number(position, INT64_MAX, &ret->position) ||
-        !read_number(lag, TIME_MAX_MS, &ret->lag_ms)) {
-        return "`position` and `lag_ms` must be whole numbers";
-    }
-    if (followers != NULL && !json_is_array(followers)) {
-        return "`followers` must be a list of regions";
-    }
-    for (size_t i = 0; i < json_array_size(followers); i++) {
-        const char *name = json_string_value(json_array_get(followers, i));
-        uint32_t region = name == NULL ? NONE_INDEX : spec_find_region(spec, name);
-        ret->followers |= region == NONE_INDEX ? 0 : UINT32_C(1) << region;
-    }
-    (void)snprintf(ret->obstacle, sizeof ret->obstacle, "%s", obstacle); /* cut if it is long */
-    return NULL;
-}
-
-enum error_code database_parse_answer(const struct spec *spec, const char *text,
-                                      struct database_answer *ret, struct error *error) {
-    struct database_answer answer = {.began_ms = ret->began_ms, .began_index = ret->began_index};
-    json_t *object = json_loads(text, JSON_REJECT_DUPLICATES, NULL);
-    const char *wrong =
-        json_is_object(object) ? read_object(spec, object, &answer) : "it isn't one JSON object";
-    json_decref(object);
-    if (wrong != NULL) {
-        return error_set(error, ERROR_PROTOCOL, "the program's output is wrong: %s", wrong);
-    }
-    *ret = answer;
-    return ERROR_OK;
-}
 
 /* --- the source --- */
 
@@ -174,6 +118,24 @@ static void measure_lag(struct database_history *history, uint32_t r) {
     }
 }
 
+/* A standby that streams may still be unable to replay, because it has writes of its own. Its
+ * position then stands still, and may be higher than the source's. A true follower is never ahead
+ * of a later reading of the source. Returns whether the standby's position can be trusted. */
+static bool shares_history(struct database_history *history, uint32_t r) {
+    struct database_region *region = &history->regions[r];
+    const struct database_mark *mark = &history->marks[0];
+    bool is_first = region->standby_since_ms == 0;
+    bool is_ahead = mark->ended_ms != 0 && region->answer.position > mark->position;
+    if (is_first || region->answer.position != region->standby_position) {
+        region->standby_position = region->answer.position;
+        region->standby_since_ms = history->now_ms;
+        region->has_diverged = false;
+        return !(is_first && is_ahead); /* the next reading shows whether it moves */
+    }
+    region->has_diverged |= is_ahead && mark->began_ms > region->standby_since_ms;
+    return !region->has_diverged;
+}
+
 void database_history_add(struct database_history *history, const struct spec_database *spec,
                           uint32_t region, const struct database_answer *answer, bool is_settled) {
     assert(region < REGION_MAX && answer->began_ms <= history->now_ms);
@@ -187,7 +149,12 @@ void database_history_add(struct database_history *history, const struct spec_da
         }
         set_lag(&history->regions[region], 0, answer->began_ms, live_ms);
     } else if (answer->role == DATABASE_STANDBY && answer->position != UINT64_MAX) {
-        measure_lag(history, region);
+        if (shares_history(history, region)) {
+            measure_lag(history, region);
+        } else {
+            history->regions[region].has_lag = false;
+            history->regions[region].reached_ms = 0;
+        }
     } else if (answer->role == DATABASE_STANDBY && answer->lag_ms != UINT64_MAX &&
                source->role == DATABASE_PRIMARY && (source->followers >> region & 1) != 0) {
         /* A standby that has lost its primary may well believe that it lacks nothing. */
@@ -203,6 +170,9 @@ struct database_reading database_history_read(const struct database_history *his
         reading.began_index = known->answer.began_index;
         reading.age_ms = history->now_ms - known->answer.began_ms;
         reading.followers = known->answer.followers;
+        for (uint32_t r = 0; r < REGION_MAX; r++) {
+            reading.followers &= ~((uint32_t)history->regions[r].has_diverged << r);
+        }
         (void)TEXT_COPY(reading.obstacle, known->answer.obstacle);
         (void)text_make_line(text_clean(reading.obstacle));
     }

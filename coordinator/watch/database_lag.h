@@ -6,20 +6,9 @@
 #ifndef WATCH_DATABASE_LAG_H
 #define WATCH_DATABASE_LAG_H
 
-#include "base/error.h"
-#include "core/database.h"
-#include "core/spec.h"
+#include "database_answer.h"
 
 #define DATABASE_MARK_MAX 32
-
-/* The result of one run of the program. */
-struct database_answer {
-    uint64_t began_ms, began_index;
-    enum database_role role;
-    uint64_t position, lag_ms; /* UINT64_MAX if the program has printed none */
-    uint32_t followers;
-    char obstacle[DATABASE_OBSTACLE_SIZE];
-};
 
 /* A reading in which the source answered as primary. */
 struct database_mark {
@@ -35,6 +24,9 @@ struct database_region {
     uint64_t lag_ms;
     uint64_t lag_began_ms, lag_live_ms; /* when the lag was true, and that by `live_ms` */
     uint64_t reached_ms; /* when the newest mark began that this region has reached, or 0 */
+    /* The region's last position as a standby, and since when that is known; 0 if it never was. */
+    uint64_t standby_position, standby_since_ms;
+    bool has_diverged; /* it stands at a position that the source hadn't reached */
 };
 
 struct database_history {
@@ -47,10 +39,6 @@ struct database_history {
     struct database_mark marks[DATABASE_MARK_MAX]; /* the newest first */
     struct database_region regions[REGION_MAX];
 };
-
-/* Reads what a program has printed into `role` and the members after it. */
-enum error_code database_parse_answer(const struct spec *spec, const char *text,
-                                      struct database_answer *ret, struct error *error);
 
 void database_history_init(struct database_history *history, uint32_t active, uint64_t now_ms);
 /* Call this often, and before each of the following two functions. */

@@ -16,12 +16,20 @@
 #define TICK_MS 100
 /* Starting a program stops the loop for about a millisecond, so a tick starts only so many. */
 #define STARTS_PER_TICK_MAX 16
-#define HURRIED_MS 500 /* the interval while a move waits for the readings */
+#define EXAMINE_EVERY_MS 30000 /* how often a program is asked for warnings */
+#define HURRIED_MS 500         /* the interval while a move waits for the readings */
 
 /* The readings of one database in one region. */
 struct reader {
     struct program_query *query; /* NULL unless the program runs */
     uint64_t began_ms, began_index, due_ms;
+    bool examines; /* the program was asked for warnings */
+};
+
+/* The last reading of one database in one region that was asked for warnings, and succeeded. */
+struct examination {
+    uint64_t due_ms;                    /* of the next one */
+    struct database_warnings *warnings; /* NULL if there are none */
 };
 
 struct watched {
@@ -29,6 +37,7 @@ struct watched {
     uint32_t service, database;
     struct database_history history;
     struct reader readers[REGION_MAX];
+    struct examination examinations[REGION_MAX];
 };
 
 struct database_watch {
@@ -50,6 +59,16 @@ static const struct step *find_waiting_step(const struct service *service) {
 
 /* --- one reading --- */
 
+static void keep_warnings(struct examination *examination,
+                          const struct database_warnings *warnings) {
+    free(examination->warnings);
+    examination->warnings = NULL;
+    if (warnings->count > 0) {
+        examination->warnings = allocate_zeroed(sizeof *warnings);
+        *examination->warnings = *warnings;
+    }
+}
+
 static void end_reading(struct database_watch *watch, struct watched *watched, uint32_t region,
                         const char *output, struct error *error) {
     const struct state *state = poller_state(&watch->poller);
@@ -59,9 +78,16 @@ static void end_reading(struct database_watch *watch, struct watched *watched, u
     struct reader *reader = &watched->readers[region];
     struct database_answer answer = {
         .began_ms = reader->began_ms, .began_index = reader->began_index, .role = DATABASE_UNKNOWN};
-    if (output == NULL || database_parse_answer(&state->spec, output, &answer, error) != ERROR_OK) {
+    struct database_warnings warnings;
+    if (output == NULL ||
+        database_parse_answer(&state->spec, output, &answer, &warnings, error) != ERROR_OK) {
         (void)snprintf(answer.obstacle, sizeof answer.obstacle, "%.*s", DATABASE_OBSTACLE_SIZE - 1,
                        error->message);
+    } else if (reader->examines) {
+        keep_warnings(&watched->examinations[region], &warnings);
+    }
+    if (!reader->examines && answer.role != watched->history.regions[region].answer.role) {
+        watched->examinations[region].due_ms = 0; /* another role has other risks */
     }
     program_query_destroy(reader->query);
     reader->query = NULL;
@@ -84,6 +110,13 @@ static void end_reading(struct database_watch *watch, struct watched *watched, u
 static void begin_reading(struct database_watch *watch, struct watched *watched, uint32_t region) {
     const struct state *state = poller_state(&watch->poller);
     const struct spec_service *spec = &state->spec.services[watched->service];
+    struct examination *examination = &watched->examinations[region];
+    /* An examination takes longer, so it must not delay a move. */
+    bool examines = watched->history.now_ms >= examination->due_ms &&
+                    !execution_is_moving(&state->services[watched->service].execution);
+    if (examines) {
+        examination->due_ms = watched->history.now_ms + EXAMINE_EVERY_MS;
+    }
     const struct program_request request = {
         .id = "",
         .command = spec->databases[watched->database].program,
@@ -95,11 +128,14 @@ static void begin_reading(struct database_watch *watch, struct watched *watched,
         .epoch = state->services[watched->service].epoch,
         .uses_proxy = watch->config->programs_use_proxy,
         .secret_variables = watch->secret_variables.data,
+        .keys = examines ? DATABASE_KEYS_WITH_WARNINGS : DATABASE_KEYS,
+        .confirm_ms = spec->policy.confirm_ms,
     };
     struct reader *reader = &watched->readers[region];
     struct error error = {ERROR_NO_MEMORY, "out of memory"};
-    *reader =
-        (struct reader){.began_ms = watched->history.now_ms, .began_index = state->applied_index};
+    *reader = (struct reader){.began_ms = watched->history.now_ms,
+                              .began_index = state->applied_index,
+                              .examines = examines};
     watch->start_count++;
     if (watch->secret_variables.failed ||
         program_query_start(&request, state->spec.regions[region].name, &reader->query, &error) !=
@@ -199,6 +235,7 @@ static void destroy_watched(struct watched **all, uint32_t count) {
     for (uint32_t i = 0; i < count; i++) {
         for (uint32_t r = 0; all[i] != NULL && r < REGION_MAX; r++) {
             program_query_destroy(all[i]->readers[r].query);
+            free(all[i]->examinations[r].warnings);
         }
         free(all[i]);
     }
@@ -219,6 +256,9 @@ static void follow_spec(struct poller *poller) {
             if (watched->id != id) {
                 database_history_init(&watched->history, state_active_or_home(state, s),
                                       poller_now_ms(poller));
+            }
+            for (uint32_t r = 0; r < REGION_MAX; r++) {
+                watched->examinations[r].due_ms = 0; /* `confirm` may have changed */
             }
             watched->id = id;
             watched->service = s;
@@ -250,6 +290,18 @@ struct database_watch *database_watch_create(const struct poller_options *option
     watch->config = config;
     watch->on_news = on_news;
     return watch;
+}
+
+const struct database_warnings *database_watch_warnings(const struct database_watch *watch,
+                                                        uint32_t service, uint32_t database,
+                                                        uint32_t region) {
+    uint64_t id = identify_database(&poller_state(&watch->poller)->spec, service, database);
+    for (uint32_t i = 0; i < watch->count; i++) {
+        if (watch->watched[i]->id == id) {
+            return watch->watched[i]->examinations[region].warnings;
+        }
+    }
+    return NULL;
 }
 
 void database_watch_add_to_report(struct database_watch *watch, struct report *report) {

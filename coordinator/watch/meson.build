@@ -18,6 +18,7 @@ watch_dep = declare_dependency(
     'backup_history.c',
     'backup_watch.c',
     'capacity_watch.c',
+    'database_answer.c',
     'database_lag.c',
     'database_watch.c',
     'dns_watch.c',

@@ -23,6 +23,7 @@ services:
       database: {rto: 30m, rpo: 1h}
     policy:
       confirm: 30s
+      cooldown: 2m
       lease: 20s               # for workers.yaml
       prepare: suspected       # the standby's pods start during `confirm`
     notify:

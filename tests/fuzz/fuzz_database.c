@@ -20,8 +20,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         uint32_t region = history.now_ms / 1000 % 2;
         struct database_answer answer = {.began_ms = history.now_ms, .role = DATABASE_UNKNOWN};
         struct error error;
-        bool is_read =
-            database_parse_answer(&spec, strsep(&rest, "\n"), &answer, &error) == ERROR_OK;
+        struct database_warnings warnings = {0};
+        bool is_read = database_parse_answer(&spec, strsep(&rest, "\n"), &answer, &warnings,
+                                             &error) == ERROR_OK;
+        for (uint32_t i = 0; i < warnings.count; i++) {
+            assert(fuzz_is_utf8(warnings.each[i]) && strchr(warnings.each[i], '\n') == NULL);
+        }
         assert(is_read == database_answers(answer.role) && answer.followers < 4);
         database_history_advance(&history, 0, false, history.now_ms + 1000);
         database_history_add(&history, &database, region, &answer, true);

@@ -7,10 +7,12 @@ import glob
 import itertools
 import json
 import pwd
+import re
 import shutil
 import signal
 import subprocess
 import sys
+import textwrap
 import threading
 import time
 from pathlib import Path
@@ -27,6 +29,8 @@ EAST, WEST = noctua.REGIONS[:2]
 PROGRAM = noctua.ROOT / "deploy" / "patroni" / "patroni"
 BINARIES = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
 START_S = 120
+# Go's driver begins every transaction so, which overrides default_transaction_read_only.
+AS_GO = "begin read write; set local synchronous_commit = off; insert into rows values (%s); commit"
 SPEC = """    databases:
       ledger: {{program: patroni status{}}}
     before_switch: prepare-region
@@ -65,6 +69,20 @@ def query(port, statement, host="127.0.0.1"):
         cursor.execute(statement)
         return [row[0] for row in cursor.fetchall()] if cursor.description else []
     return None
+
+
+def rebuild_commands(output, members):
+    """Yields each member with each command that the output of `patroni follow` tells a person to type there."""
+    blocks = re.findall(r"(?s)# \d\. ([^\n]*)\n(.*?)(?=# \d\.|(?<=start patroni)\n)", output)
+    assert len(blocks) == 3, output
+    for heading, lines in blocks:
+        commands = re.split(r"(?<=patroni)\n", textwrap.dedent(lines).strip())
+        yield from itertools.product(members if "each" in heading else members[:1], commands)
+
+
+def run_on_member(command, directory):
+    subprocess.run(["sh", "-ec", command.replace("/etc/patroni/config.yml", f"{directory}/patroni.yml")], check=True,
+                   env={"PATH": "/usr/bin:/bin"}, timeout=60)
 
 
 class Cluster:
@@ -129,6 +147,11 @@ class Cluster:
                         "--key", tls / "tls.key", "-u", "noctua:password", "-X", "PATCH", "-d", json.dumps(change),
                         f"https://127.0.0.1:{self.api}/config"], capture_output=True, check=True)
 
+    def config(self):
+        reply = subprocess.run(["curl", "-fsSk", "--noproxy", "*", f"https://127.0.0.1:{self.api}/config"],
+                               capture_output=True, check=False)
+        return json.loads(reply.stdout or "{}")
+
     def ask(self, statement):
         return query(self.sql, statement)
 
@@ -173,16 +196,23 @@ class Pair:
         for process in (self.west.patroni, *self.west.links):
             process.start()
         wait_until(self.east.is_followed, START_S, f"the standby streams: see {self.west.patroni.log}")
+        wait_until(self.west.config, START_S, "the standby cluster has stored its configuration")
         return self
 
     def kill(self):
         for cluster in self.clusters.values():
             cluster.kill()
 
-    def run(self, *arguments, active="", kind=""):
+    def run(self, *arguments, active="", kind="", program=None, **environment):
         """Runs the program as a node would."""
-        return subprocess.run([self.programs / "patroni", *arguments], text=True, capture_output=True, check=False,
-                              env={"NOCTUA_TO": active, "NOCTUA_MOVE_KIND": kind}, timeout=2 * START_S)
+        return subprocess.run([*(program or [self.programs / "patroni"]), *arguments], text=True, capture_output=True,
+                              env={"NOCTUA_TO": active, "NOCTUA_MOVE_KIND": kind, "PATH": "/usr/bin", **environment},
+                              check=False, timeout=2 * START_S)
+
+    def use_sql_login(self):
+        (self.directory / "sql_login").write_text("postgres:\n")
+        settings = self.directory / "patroni.conf"
+        settings.write_text(settings.read_text().replace("[settings]\n", "[settings]\nsql_login = sql_login\n"))
 
 
 @contextlib.contextmanager
@@ -194,10 +224,34 @@ def running(directory):
         pair.kill()
 
 
+@contextlib.contextmanager
+def benchmark(pair):
+    """Runs pgbench on whichever cluster is the primary, and keeps autovacuum busy."""
+    def pgbench(*options):
+        subprocess.run([f"{BINARIES}/pgbench", *options, target], capture_output=True, check=False, timeout=START_S)
+
+    def work():
+        while not is_over.wait(0.1):
+            pgbench("--no-vacuum", "--time=3", "--client=2", "--rate=200")
+
+    target = f"host=127.0.0.1,127.0.0.1 port={pair.east.sql},{pair.west.sql} user=postgres target_session_attrs=primary"
+    for cluster in pair.clusters.values():
+        cluster.patch({"postgresql": {"parameters": {"autovacuum_naptime": "1s"}}})
+    pgbench("--initialize")
+    is_over, thread = threading.Event(), threading.Thread(target=work, daemon=True)
+    thread.start()
+    try:
+        yield
+    finally:
+        is_over.set()
+        thread.join()
+
+
 class Writers:
     """Clients that insert rows without pauses. A client that is refused tries the next port."""
 
-    def __init__(self, ports, count=3):
+    def __init__(self, ports, count=3, statement="insert into rows values (%s)"):
+        self._statement = statement
         self.acknowledged = []  # (time, port, id)
         self._ids, self._is_over = itertools.count(time.time_ns()), False
         self._threads = [threading.Thread(target=self._write, args=(ports,), daemon=True) for _ in range(count)]
@@ -207,7 +261,7 @@ class Writers:
             with contextlib.suppress(psycopg2.Error), contextlib.closing(connect(port)) as connection:
                 cursor = connection.cursor()
                 while not self._is_over:
-                    cursor.execute("insert into rows values (%s)", [row := next(self._ids)])
+                    cursor.execute(self._statement, [row := next(self._ids)])
                     self.acknowledged.append((time.time(), port, row))
             time.sleep(0.1)
 

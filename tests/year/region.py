@@ -200,6 +200,20 @@ auth_file = {self.write("userlist.txt", '"postgres" ""')}
             return noctua.http_request(f"{self.address}:{port}", "GET", "/")
         return None
 
+    def rebuild(self, output):
+        """Types the commands that `patroni follow` has printed. Returns the time and the success of each."""
+        typed = []
+        for member, command in postgres.rebuild_commands(output, self.members):
+            if command.startswith("systemctl stop"):
+                member.machine.ask_to(signal.SIGTERM)
+                member.machine.wait(90)
+            elif command.startswith("systemctl start"):
+                member.start()
+            else:
+                postgres.run_on_member(command, member.directory)
+            typed.append((time.time(), True))
+        return typed
+
     def is_healthy(self):
         """Asks the region's own address, as a customer would if there were no Noctua."""
         command = ["curl", "-fsk", "--noproxy", "*", "--max-time", "1", f"https://{self.address}/health"]

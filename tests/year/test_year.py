@@ -1,6 +1,5 @@
 """The events of an ordinary year. Each test starts from a fresh shop, and each event is a row of the table."""
 
-import concurrent.futures
 import contextlib
 import dataclasses
 import time
@@ -90,17 +89,20 @@ def test_a_drill(open_shop):
 
 
 def make_a_replica_of_home(shop):
-    with concurrent.futures.ThreadPoolExecutor() as terminal:
-        run = terminal.submit(shop.type, "run shop region-is-back --wait", timeout=400)
+    """Follows "The way back" in docs/topics/databases.md."""
+    def find_run(has_state):
+        return wait_until(lambda: next(filter(has_state, shop.group.ask("runs")["runs"]), None), 200, "the runbook")
 
-        def waiting_run():
-            runs = shop.group.ask("runs")["runs"]
-            return next((each["number"] for each in runs if each["waits"]), None)
+    def is_at_rest(run, step):
+        return run["number"] == number and (run["ended_at"] or run["waits"] and run["step"] == step)
 
-        wait_until(lambda: run.done() or waiting_run(), 200, "the runbook asks, or ends")
-        if not run.done():
-            shop.type(f"runs approve {waiting_run()}")
-        return run.result().returncode == 0
+    shop.type("run shop region-is-back")
+    number = find_run(lambda run: run["runbook"] == "region-is-back" and run["waits"])["number"]
+    shop.type(f"runs approve {number}")
+    if find_run(lambda run: is_at_rest(run, 3))["waits"]:
+        shop.typed += shop.east.rebuild(shop.type(f"runs {number} --output").stdout)
+        shop.type(f"runs retry {number}")
+    return find_run(lambda run: run["number"] == number and run["ended_at"])["phase"] == "done"
 
 
 def test_the_death_of_home(open_shop):

@@ -153,12 +153,12 @@ alarm: {{pagerduty: "file:pagerduty", pagerduty_url: {self.pager.url}/v2/enqueue
         wait_until(lambda: self.group.ctl("ready", "shop", check=False).returncode == 0, 120, "`ready` passes")
         wait_until(lambda: self.jobs("finished") and self.customers.are_served(5), 60, "the shop works")
 
-    def type(self, command, timeout=180, may_fail=False):
+    def type(self, command, timeout=180):
         """A person types the command. Nobody is there to answer its question, so `--yes` does that."""
         began, words = time.time(), shlex.split(command)
         asks = words[0] in ("switchover", "run") or "--standby" in words
         done = self.group.ctl(*words, *["--yes"] * asks, check=False, timeout=timeout)
-        self.typed.append((began, done.returncode == 0 or may_fail))
+        self.typed.append((began, done.returncode == 0))
         print(f"{time.strftime('%T')} $ noctuactl {command}\n{done.stdout}{done.stderr}")
         return done
 

@@ -55,6 +55,8 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
                                          "lose the new region's writes"
                                        : ". A failover takes the service back");
         concern_advise(concern, decision.command);
+    } else if (wanted == s->active) {
+        (void)databases_advise_way_back(facts, service, concern->command);
     }
 }
 

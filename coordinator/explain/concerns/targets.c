@@ -12,6 +12,7 @@
 #include "core/errors.h"
 #include "explain/checks.h"
 #include "explain/concern.h"
+#include "explain/databases.h"
 #include "explain/group.h"
 #include "explain/ready.h"
 #include "explain/target_advice.h"
@@ -324,5 +325,8 @@ bool concern_not_ready(const struct facts *facts, uint32_t service, struct conce
         concern_say(concern->text, "a failover would not work now (failing: %s)", why);
     }
     concern_advise(concern, ADVICE(ready, facts->state->services[service].name));
+    if (state->services[service].execution.kind == EXECUTION_FAILOVER && dead < standbys) {
+        (void)databases_advise_way_back(facts, service, concern->command);
+    }
     return true;
 }

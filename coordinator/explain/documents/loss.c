@@ -169,5 +169,6 @@ void document_fill_lost(const struct move *move, json_t *row) {
     uint64_t span_ms;
     if (databases_may_have_lost(move, &span_ms)) {
         add_span(row, "lost", "lost_ms", span_ms, "");
+        document_set(row, "lost_assumes_death", document_bool(span_ms != UINT64_MAX));
     }
 }

@@ -22,7 +22,8 @@ json_t *document_loss(const struct facts *facts, const struct move_preview *prev
 
 /* `row` is the JSON object that describes `move` in the output of `noctuactl history`. This
  * function adds to it which database writes the move may have lost, under the keys "case", "lost",
- * "lost_ms", "lost_writes" and "wrote_alone". */
+ * "lost_ms", "lost_writes" and "wrote_alone". The key "lost_assumes_death" says that a watched
+ * database's figure leaves out what a primary took while it was cut off. */
 void document_fill_lost(const struct move *move, json_t *row);
 
 /* --- plan.c --- */

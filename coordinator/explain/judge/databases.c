@@ -3,7 +3,10 @@
 
 #include <assert.h>
 
+#include "base/advice.h"
 #include "explain/group.h"
+
+#define WAY_BACK_RUNBOOK "region-is-back"
 
 void facts_view_database(const struct facts *facts, uint32_t service, uint32_t database,
                          struct database_view *ret) {
@@ -62,6 +65,37 @@ bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_
             continue;
         }
         return true;
+    }
+    return false;
+}
+
+static bool has_stray_region(const struct database_view *view, uint32_t active) {
+    const struct database_reading *primary = &view->regions[active];
+    for (uint32_t r = 0; r < REGION_MAX && primary->role == DATABASE_PRIMARY; r++) {
+        if (r != active && database_answers(view->regions[r].role) &&
+            (primary->followers >> r & 1) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool databases_advise_way_back(const struct facts *facts, uint32_t service,
+                               char command[CONCERN_TEXT_SIZE]) {
+    const struct spec_service *spec = &facts->state->spec.services[service];
+    const struct service *s = &facts->state->services[service];
+    if (execution_is_moving(&s->execution) || s->half_moved ||
+        spec_find_runbook(spec, WAY_BACK_RUNBOOK) == NONE_INDEX) {
+        return false;
+    }
+    for (uint32_t d = 0; d < spec->database_count; d++) {
+        struct database_view view;
+        facts_view_database(facts, service, d, &view);
+        if (has_stray_region(&view, s->active)) {
+            command[0] = '\0';
+            concern_say(command, "%s", ADVICE(run, s->name, WAY_BACK_RUNBOOK));
+            return true;
+        }
     }
     return false;
 }

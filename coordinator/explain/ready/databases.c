@@ -20,7 +20,7 @@ static void add_destination(struct ready *ready, uint32_t database,
     database_say_role(ready->facts, ready->service, database, to, there, text);
     if (there->role == DATABASE_STANDBY && !is_listed) {
         concern_say(text,
-                    ", but no primary in %s lists it as a follower. After a failover, it may hold "
+                    ", but doesn't follow a primary in %s. After a failover, it may hold "
                     "writes that the primary lacks",
                     region_name(ready->facts->state, ready->rehearsal->lost));
     }
@@ -44,6 +44,22 @@ static void add_readers(struct ready *ready, uint32_t database, const struct dat
                            state->nodes[n].name, text);
                 break;
             }
+        }
+    }
+}
+
+static void add_programs_warnings(struct ready *ready, uint32_t database) {
+    const struct facts *facts = ready->facts;
+    if (facts->database_warnings == NULL || facts->for_http) {
+        return;
+    }
+    for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
+        const struct database_warnings *warnings =
+            facts->database_warnings(facts->readings_context, ready->service, database, r);
+        for (uint32_t i = 0; warnings != NULL && i < warnings->count; i++) {
+            ready_warn(ready, "database set-up", "no warning", "%s in %s: %s",
+                       facts->state->spec.services[ready->service].databases[database].name,
+                       region_name(facts->state, r), warnings->each[i]);
         }
     }
 }
@@ -84,6 +100,7 @@ void ready_add_databases(struct ready *ready) {
         facts_view_database(ready->facts, ready->service, d, &view);
         add_destination(ready, d, &view);
         add_readers(ready, d, &view);
+        add_programs_warnings(ready, d);
         add_limits(ready, &spec->databases[d]);
         add_sharer(ready, d);
     }

@@ -78,16 +78,20 @@ def stays_in(group, region):
     assert group.service()["active"] == region
 
 
-def test_switchovers_under_load_lose_no_row(group, pair):
+@pytest.mark.parametrize("login", ["API", "SQL"])
+def test_switchovers_under_load_lose_no_row(group, pair, login):
     pauses = []
-    with postgres.Writers([pair.east.sql, pair.west.sql]) as writers:
+    if login == "SQL":
+        pair.use_sql_login()
+    writers = postgres.Writers([pair.east.sql, pair.west.sql], statement=postgres.AS_GO)
+    with postgres.benchmark(pair), writers:
         for number in range(SWITCHOVERS):
             to, began = (WEST, EAST)[number % 2], time.time()
             switch_over(group, to)
             writers.wait_for_more()
             assert writers.acknowledged[-1][1] == pair.clusters[to].sql
             pauses.append(writers.longest_pause(began))
-    print(f"\n{SWITCHOVERS} switchovers, {len(writers.acknowledged)} rows; writes paused for "
+    print(f"\n{SWITCHOVERS} switchovers, {login} login, {len(writers.acknowledged)} rows; writes paused for "
           f"{statistics.median(pauses):.1f} s ({min(pauses):.1f}–{max(pauses):.1f})")
     assert not writers.lost_in(pair.clusters[to])
     wait_for_ready(group)
@@ -127,7 +131,7 @@ def test_a_rebooted_primary_is_paged_and_keeps_its_rows(group, pair):
     assert f"Keep the one in {WEST}" in wait_for_concern(group, "TWO PRIMARIES")["text"]
     assert "replication_lag" in failing_rows(group)
 
-    assert "rebuild it" in run_runbook(group, "region-is-back", check=False)
+    assert "needs a rebuild" in run_runbook(group, "stop-old-primary")
     assert not pair.east.takes_writes() and pair.east.rows() == {7}
     noctua.wait_until(lambda: "resolve" in group.pages.actions("/hook", "test/two_primaries/nocturnal"), 60, "its end")
     assert "replication_lag" in failing_rows(group), "the standby has diverged"

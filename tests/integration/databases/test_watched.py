@@ -72,6 +72,7 @@ def test_users_are_sent_only_to_a_database_that_is_read_as_primary(group, world)
     write_scripts(group, west=PRIMARY)
     assert group.wait_for_end()["result"] == "done" and world.dig() == [noctua.ADDRESSES[WEST]]
     assert group.ask("history")["moves"][0]["lost"].startswith("up to ")
+    assert "only cut off" in group.ctl("history").stdout
 
 
 @pytest.mark.slow
@@ -94,6 +95,41 @@ def test_a_bad_program_makes_the_role_unknown_and_delays_nothing_else(group, wor
     for pid in (group.directory / "pids").read_text().split() if "pids" in script else []:
         noctua.wait_until(lambda: subprocess.run(["pgrep", "-g", pid], capture_output=True, check=False).returncode,
                           20, "the hung program and its child are gone")
+
+
+def test_a_programs_warnings_appear_in_ready_and_block_nothing(group):
+    write_scripts(group, west="""case $NOCTUA_KEYS in *warnings*)
+        more=", \\"warnings\\": [\\"$NOCTUA_CONFIRM_MS is short\\"]";; esac
+                  echo "{\\"role\\": \\"standby\\", \\"position\\": 7$more}" """)
+    group.apply_spec(extra=SPEC, confirm="7s")
+    warning = f"ledger in {WEST}: 7000 is short"
+    noctua.wait_until(lambda: warning in group.ctl("ready", "nocturnal", check=False).stdout, 40,
+                      "`ready` has the warning")
+    rows = group.ask("ready", "nocturnal", check=False)["rows"]
+    assert [row["result"] for row in rows if row["what"].startswith("database")].count("FAIL") == 0
+    assert "is short" not in group.wait_for_leader().get("/services/nocturnal")[1]
+
+
+@pytest.mark.slow
+def test_a_hung_reader_is_the_kernels_first_victim_and_leaves_no_process(group):
+    descendant = "cat /proc/$$/oom_score_adj >> ranks; echo $$ >> pids; exec sleep 100"
+    write_scripts(group, west=f"sleep 0.3; timeout 100 sh -c '{descendant}'")
+    wait_for_row(group, WEST, lambda row: row["role"] == "unknown")
+    write_scripts(group, west=STANDBY)
+    assert set((group.directory / "ranks").read_text().split()) == {"500"}
+    for pid in (group.directory / "pids").read_text().split():
+        state = ["ps", "-o", "state=", pid]
+        noctua.wait_until(lambda: subprocess.run(state, capture_output=True, check=False).stdout.strip()
+                          in (b"", b"Z"), 20, "the client is gone")
+
+
+def test_a_second_primary_is_answered_with_the_runbook_of_the_way_back(group):
+    group.apply_spec(extra=SPEC + "      region-is-back: [{run: db.sh follow}]\n")
+    write_scripts(group, east=PRIMARY.replace(f'"{WEST}"', ""), west=PRIMARY)
+    command = "noctuactl run nocturnal region-is-back"
+    noctua.wait_until(lambda: any(command in str(concern) for concern in group.ask("status")["concerns"]
+                                  if concern["word"] == "TWO PRIMARIES"), 40, "the concern names the runbook")
+    assert command in group.ctl("explain", "nocturnal", check=False).stdout
 
 
 @pytest.mark.slow

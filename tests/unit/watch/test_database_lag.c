@@ -14,6 +14,7 @@
 static const struct spec_database database = {.interval_ms = 5000, .max_lag_ms = 10000};
 static struct spec *spec;
 static struct database_history history;
+static struct database_warnings warnings;
 static uint32_t active;
 static bool is_settled;
 
@@ -46,7 +47,7 @@ __attribute__((format(printf, 2, 3))) static void answer(uint32_t region, const 
     va_start(arguments, format);
     (void)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    (void)database_parse_answer(spec, text, &parsed, &error);
+    (void)database_parse_answer(spec, text, &parsed, &warnings, &error);
     database_history_add(&history, &database, region, &parsed, is_settled);
 }
 
@@ -67,23 +68,63 @@ TEST(test_wrong_output_is_named, HISTORY) {
         {"{\"role\": \"primary\"} {}", "one JSON object"},
         {"{\"role\": \"primary\", \"role\": \"standby\"}", "one JSON object"},
         {"{}", "needs `role`"},
-        {"{\"role\": \"standby\", \"lag\": 0}", "may have `position`"},
+        {"{\"role\": \"standby\", \"lag\": 0}", "`lag` is none of these keys"},
         {"{\"role\": \"unknown\"}", "primary, standby or changing"},
-        {"{\"role\": \"standby\", \"position\": -1}", "whole numbers"},
-        {"{\"role\": \"standby\", \"position\": \"0/1A\"}", "whole numbers"},
-        {"{\"role\": \"standby\", \"lag_ms\": 0.5}", "whole numbers"},
+        {"{\"role\": null}", "needs `role`"},
+        {"{\"role\": \"standby\", \"position\": -1}", "`position` must be a number"},
+        {"{\"role\": \"standby\", \"position\": \"0/1A\"}", "`position` must be a number"},
+        {"{\"role\": \"standby\", \"lag_ms\": 1e30}", "`lag_ms` must be a number"},
+        {"{\"role\": \"standby\", \"obstacle\": false}", "`obstacle` must be a text"},
+        {"{\"role\": \"standby\", \"warnings\": \"one\"}", "`warnings` must be a list"},
         {"{\"role\": \"primary\", \"followers\": \"us-west-2\"}", "a list of regions"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(wrong); i++) {
         struct database_answer parsed = {0};
         struct error error;
-        assert_int_equal(database_parse_answer(spec, wrong[i][0], &parsed, &error), ERROR_PROTOCOL);
+        assert_int_equal(database_parse_answer(spec, wrong[i][0], &parsed, &warnings, &error),
+                         ERROR_PROTOCOL);
         assert_non_null(strstr(error.message, wrong[i][1]));
     }
     answer(WEST, "{\"role\": \"changing\", \"obstacle\": \"two\\nlines %0150d\"}", 0);
     struct database_reading reading = database_history_read(&history, WEST);
     assert_null(strchr(reading.obstacle, '\n'));
     assert_int_equal(strlen(reading.obstacle), DATABASE_OBSTACLE_SIZE - 1);
+}
+
+TEST(test_null_counts_as_left_out_and_a_fraction_is_dropped, HISTORY) {
+    answer(EAST, PRIMARY, 1);
+    answer(WEST, "{\"role\": \"standby\", \"position\": null, \"obstacle\": null, "
+                 "\"followers\": null, \"warnings\": null, \"lag_ms\": 12.75}");
+    assert_int_equal(lag_of(WEST), 12);
+}
+
+TEST(test_warnings_are_clean_lines_and_block_nothing, HISTORY) {
+    answer(WEST, "{\"role\": \"standby\", \"warnings\": [\"a\\nb\", null, \"\", \"c\"]}");
+    assert_int_equal(warnings.count, 2);
+    assert_null(strchr(warnings.each[0], '\n'));
+    assert_string_equal(database_history_read(&history, WEST).obstacle, "");
+}
+
+TEST(test_a_standby_that_stands_ahead_of_its_primary_has_no_lag, HISTORY) {
+    for (int position = 100; position < 1000; position += 100) { /* the primary passes it */
+        read_round(position, 450);
+        assert_int_equal(lag_of(WEST), UNKNOWN);
+    }
+    assert_int_equal(database_history_read(&history, EAST).followers, 0);
+    read_round(1000, 1000); /* it was rewound */
+    assert_int_equal(lag_of(WEST), 0);
+    assert_int_equal(database_history_read(&history, EAST).followers, 1u << WEST);
+}
+
+TEST(test_a_standby_that_has_the_dead_primarys_last_writes_keeps_its_lag, HISTORY) {
+    read_round(100, 100);
+    read_round(200, 201);
+    for (int i = 0; i < 3; i++) {
+        pass(5000, true);
+        answer(EAST, "no answer");
+        answer(WEST, STANDBY, 250);
+        assert_int_equal(lag_of(WEST), 0);
+    }
 }
 
 TEST(test_an_idle_or_busy_primary_leaves_no_lag, HISTORY) {

@@ -38,6 +38,15 @@ struct database_reading {
     char obstacle[DATABASE_OBSTACLE_SIZE];
 };
 
+/* What a database's program has found wrong with the set-up in one region. Each is one clean line
+ * of text from another system. Warnings stay on their node, and no decision depends on them. */
+#define DATABASE_WARNING_MAX 12
+#define DATABASE_WARNING_SIZE 256
+struct database_warnings {
+    uint32_t count;
+    char each[DATABASE_WARNING_MAX][DATABASE_WARNING_SIZE];
+};
+
 /* The newest readings of one database, from all nodes. */
 struct database_view {
     struct database_reading regions[REGION_MAX];

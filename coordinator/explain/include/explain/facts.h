@@ -383,6 +383,9 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     /* Returns the doubts about the CloudWatch alarm of a check, as the leader last read it. */
     struct source_doubts (*alarm_doubts)(const void *context, uint32_t service, uint32_t region,
                                          uint32_t check);
+    /* Returns what the leader's own program for a database warns of, or NULL. */
+    const struct database_warnings *(*database_warnings)(const void *context, uint32_t service,
+                                                         uint32_t database, uint32_t region);
     /* Stores in *ret the result of the leader's last request of the service's `public_url`. Like
      * the callbacks above, it gets `readings_context`, and is NULL on other nodes. */
     void (*served)(const void *context, uint32_t service, struct served_facts *ret);

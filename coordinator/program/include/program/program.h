@@ -40,6 +40,9 @@ struct program_request {
     /* The variables that hold secrets, each between spaces: " A B ". The program doesn't inherit
      * them, even if they belong to the AWS role or the proxy. May be NULL. */
     const char *secret_variables;
+    /* For a query: NOCTUA_KEYS and NOCTUA_CONFIRM_MS. If `keys` is NULL, neither is set. */
+    const char *keys;
+    uint64_t confirm_ms;
 };
 
 /* Checks whether this node could start the command, and changes nothing. ERROR_INVALID: the command

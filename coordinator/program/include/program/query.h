@@ -20,7 +20,8 @@ enum error_code program_query_start(const struct program_request *request, const
  * fills in `error` instead. */
 bool program_query_has_ended(struct program_query *query, const char **ret_output,
                              struct error *error);
-/* Kills the program, and whatever else is left in its process group. */
+/* Kills the program, and whatever else is left in its process group. Unless the program has
+ * succeeded, that includes all of its session. */
 void program_query_destroy(struct program_query *query);
 
 #endif

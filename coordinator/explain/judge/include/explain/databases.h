@@ -21,6 +21,11 @@ void database_say_role(const struct facts *facts, uint32_t service, uint32_t dat
 bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_t to,
                             uint32_t failing, char text[CONCERN_TEXT_SIZE]);
 
+/* Returns true if a database of another region answers but doesn't follow the active region's, and
+ * the service has a runbook of the usual name for that. `command` then starts this runbook. */
+bool databases_advise_way_back(const struct facts *facts, uint32_t service,
+                               char command[CONCERN_TEXT_SIZE]);
+
 /* Whether the step `writable` of the open move may end. If not, appends what the step waits for. */
 bool databases_are_writable(const struct facts *facts, uint32_t service,
                             char why[CONCERN_TEXT_SIZE]);
