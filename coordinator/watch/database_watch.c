@@ -86,7 +86,9 @@ static void end_reading(struct database_watch *watch, struct watched *watched, u
     } else if (reader->examines) {
         keep_warnings(&watched->examinations[region], &warnings);
     }
-    if (!reader->examines && answer.role != watched->history.regions[region].answer.role) {
+    enum database_role last_role = watched->history.regions[region].answer.role;
+    if (!reader->examines && database_answers(answer.role) && database_answers(last_role) &&
+        answer.role != last_role) {
         watched->examinations[region].due_ms = 0; /* another role has other risks */
     }
     program_query_destroy(reader->query);

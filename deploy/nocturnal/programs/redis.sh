@@ -201,6 +201,17 @@ follow() {
     echo "Redis in $STANDBY follows $ACTIVE$kept"
 }
 
+# Prints the two warnings about lost writes, as the items of a JSON list.
+examine() {
+    local version warnings=()
+    [ "$(ask "$primary" PUBSUB NUMSUB __sentinel__:hello | tail -n 1)" -gt 0 ] 2>/dev/null &&
+        warnings+=('"Sentinel watches this server, and can erase the writes since a failover. Remove it from Sentinel"')
+    version=$(field redis_version "$(ask "$primary" INFO server)")
+    sort -CV <<<"6.2.7"$'\n'"$version" ||
+        warnings+=('"a move can not stop Lua scripts from writing in this version. Upgrade to Redis 6.2.7 or later"')
+    (IFS=, && echo "${warnings[*]}")
+}
+
 # A primary knows its replicas only by their addresses, so the other region's server is asked whether it is one.
 status() {
     local info replica role=standby more=
@@ -218,6 +229,7 @@ status() {
             more+=", \"followers\": [\"$STANDBY\"]"
         fi
     fi
+    [[ ${NOCTUA_KEYS:-} != *warnings* ]] || more+=", \"warnings\": [$(examine)]"
     echo "{\"role\": \"$role\", \"position\": $(field master_repl_offset "$info")$more}"
 }
 

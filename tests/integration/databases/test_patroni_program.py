@@ -6,7 +6,7 @@ import sys
 
 import postgres
 import pytest
-from noctua import wait_until
+from noctua import free_ports, wait_until
 from postgres import EAST, WEST
 from test_patroni import pair  # noqa: F401
 
@@ -111,6 +111,16 @@ def test_the_way_back_after_a_power_loss(pair):
     assert pair.east.takes_writes() and pair.east.rows() == {8}
 
 
+def test_a_silent_member_isnt_taken_for_stopped(pair):
+    settings = pair.directory / "patroni.conf"
+    silent = f"[{EAST}]\nsecond = https://127.0.0.1:{free_ports(1)[0]} 127.0.0.1:1\n"
+    settings.write_text(settings.read_text().replace(f"[{EAST}]\n", silent))
+    pair.east.links[1].kill()
+    wait_until(lambda: not pair.east.is_followed(), 60, "the standby is cut off")
+    assert "may still take writes: second" in succeeds(pair.run("promote", active=WEST, kind="failover"))
+    assert "second doesn't answer" in succeeds(pair.run("stop", active=WEST))
+
+
 def test_the_set_up_is_examined_only_for_a_node_that_asks(pair):
     def warnings(region):
         return " ".join(json.loads(pair.run("status", region, NOCTUA_KEYS="role warnings").stdout).get("warnings", ["?"]))
@@ -120,9 +130,14 @@ def test_the_set_up_is_examined_only_for_a_node_that_asks(pair):
     for cluster in pair.clusters.values():
         cluster.patch({"postgresql": {"parameters": {"max_slot_wal_keep_size": "1GB"}}})
     wait_until(lambda: not warnings(EAST) and not warnings(WEST), 60, "a good set-up has no warning")
-    pair.west.patch({"synchronous_mode": True, "synchronous_mode_strict": True, "postgresql": {"use_pg_rewind": False},
+    pair.east.patch({"postgresql": {"parameters": {"synchronous_standby_names": "ANY 2 (a, b)",
+                                                   "synchronous_commit": "local"}}})
+    pair.west.patch({"synchronous_mode": True, "synchronous_mode_strict": True, "ignore_slots": [{"type": "logical"}],
+                     "postgresql": {"use_pg_rewind": False, "use_slots": False},
                      "standby_cluster": {"recovery_min_apply_delay": "5min"}})
-    wait_until(lambda: all(word in warnings(WEST) for word in ("strict", "use_pg_rewind", "apply_delay")), 60, "warnings")
+    words = ("strict", "use_pg_rewind", "apply_delay", "use_slots", "logical")
+    wait_until(lambda: all(word in warnings(WEST) for word in words), 60, "the warnings")
+    wait_until(lambda: "synchronous_standby_names" in warnings(EAST), 60, "the warning")
     (pair.directory / "login").write_text("noctua:wrong")
     assert "401" in warnings(EAST)
     settings = pair.directory / "patroni.conf"

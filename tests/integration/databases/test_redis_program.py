@@ -116,6 +116,26 @@ def test_a_switchover_to_a_replica_that_lacks_writes_is_refused(pair):
 
 
 @needs_redis
+def test_a_refused_promotion_leaves_the_old_primary_writable(pair):
+    for server in (pair.east, pair.west):
+        server.ask("ACL", "SETUSER", "noctua", "-replicaof")
+    assert "NOPERM" in pair.run("promote", active=WEST, kind="switchover", status=1)
+    assert pair.east.add(1)
+    assert "is the primary" in pair.run("promote", active=EAST, kind="undo")
+
+
+@needs_redis
+@pytest.mark.slow
+def test_the_undo_of_a_killed_switchover_keeps_the_new_writes(pair):
+    pair.east.ask("CONFIG", "SET", "min-replicas-to-write", "1000")
+    wait_until(lambda: pair.read(EAST)["position"] == pair.read(WEST)["position"], 30, "the replica has caught up")
+    pair.west.ask("REPLICAOF", "NO", "ONE")
+    assert pair.west.add(1)
+    assert "is told to follow" in pair.run("promote", active=EAST, kind="undo")
+    assert pair.east.add(2) and pair.east.rows() == {1, 2}
+
+
+@needs_redis
 @pytest.mark.slow
 def test_a_failover_and_the_way_back(pair):
     pair.east.kill()

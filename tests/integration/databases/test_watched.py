@@ -97,6 +97,19 @@ def test_a_bad_program_makes_the_role_unknown_and_delays_nothing_else(group, wor
                           20, "the hung program and its child are gone")
 
 
+@pytest.mark.slow
+def test_an_examination_that_fails_isnt_repeated_at_once(group):
+    examination = "case $NOCTUA_KEYS in *warnings*) echo >> examined; exit 1;; esac"
+    write_scripts(group, west=f"{examination}; echo >> read; {STANDBY}")
+    group.apply_spec(extra=SPEC, confirm="7s")
+
+    def count(name):
+        return sum(len(file.read_text()) for file in group.directory.rglob(name))
+
+    noctua.wait_until(lambda: count("read") >= 18, 60, "each node has read the database several times")
+    assert count("examined") <= 9
+
+
 def test_a_programs_warnings_appear_in_ready_and_block_nothing(group):
     write_scripts(group, west="""case $NOCTUA_KEYS in *warnings*)
         more=", \\"warnings\\": [\\"$NOCTUA_CONFIRM_MS is short\\"]";; esac

@@ -17,10 +17,11 @@ class Scene:
     def __init__(self, directory, servers):
         self.east, self.west = servers[EAST], servers[WEST]
         self.program = nocturnal.install_programs(directory, redis_servers.settings(servers)) / "redis.sh"
-        self.path = "/usr/bin:/bin"
+        self.path, self.keys = "/usr/bin:/bin", ""
 
     def start(self, command, old, new="", kind=""):
-        variables = {"PATH": self.path, "NOCTUA_FROM": old, "NOCTUA_TO": new, "NOCTUA_MOVE_KIND": kind}
+        variables = {"PATH": self.path, "NOCTUA_FROM": old, "NOCTUA_TO": new, "NOCTUA_MOVE_KIND": kind,
+                     "NOCTUA_KEYS": self.keys}
         return subprocess.Popen([*noctua.ENDS_WITH_US, self.program, *command.split()], env=variables, text=True,
                                 stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
@@ -50,6 +51,8 @@ def test_the_status_that_noctua_reads(scene):
     assert (primary["role"], primary["followers"]) == ("primary", [WEST])
     noctua.wait_until(lambda: read(WEST)["position"] >= primary["position"] > 0, 20, "the replica has caught up")
     assert read(WEST).keys() == {"role", "position"} and read(WEST)["role"] == "standby"
+    scene.keys = "role warnings"
+    assert read(EAST)["warnings"] == []
     scene.west.cut_off(scene.east)
     scene.east.ask("SET", "only", "here")
     assert "followers" not in read(EAST) and read(WEST)["position"] < read(EAST)["position"]
