@@ -83,7 +83,7 @@ struct options {
     const char *nodes[NODE_MAX], *control[CONFIG_CONTROL_MAX], *secrets[BUNDLE_SECRET_MAX];
     uint32_t node_count, control_count, secret_count;
     const char *image, *added_node, *http;
-    const char *receivers[3];        /* --pagerduty, --webhook, --heartbeat: files */
+    const char *receivers[4];        /* --pagerduty, --webhook, --slack, --heartbeat: files */
     const char *endpoints_directory; /* the saved settings that gave `endpoints`, or NULL */
     char *inputs[INPUT_MAX];         /* --set: NAME=VALUE */
     uint32_t input_count;

@@ -4,6 +4,7 @@
  * would block a second run. With --add, it writes one more node's files into the first directory.
  */
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <pwd.h>
 #include <signal.h>
@@ -30,6 +31,8 @@ struct new_directory {
     char path[PATH_MAX];
     char draft[PATH_MAX]; /* its temporary name, or "" while there is none */
 };
+
+#define ROUTING_KEY_LENGTH 32
 
 struct init {
     struct init_group group;
@@ -77,6 +80,37 @@ static enum error_code read_secret(const char *path, const char *name, struct bu
                : error_set(error, ERROR_INVALID, "%.200s is empty", path);
 }
 
+static bool is_stray(char byte) {
+    return (unsigned char)byte <= ' ' || (unsigned char)byte >= 0x7f ||
+           strchr("\"'`", byte) != NULL;
+}
+
+/* A value that is copied from a web page or a document may bring quotes and invisible characters
+ * along. No key or URL has a quote at its ends, or any byte outside ASCII there. */
+static void trim_pasted(char *text) {
+    size_t begin = 0, end = strlen(text);
+    while (begin < end && is_stray(text[begin])) {
+        begin++;
+    }
+    while (end > begin && is_stray(text[end - 1])) {
+        end--;
+    }
+    bool has_newline = strchr(text + end, '\n') != NULL;
+    memmove(text, text + begin, end - begin);
+    explicit_bzero(text + end - begin, strlen(text + end - begin));
+    text[end - begin] = has_newline ? '\n' : '\0';
+}
+
+/* PagerDuty's routing keys have 32 letters and digits. Other services imitate its API with other
+ * keys, so another form is only worth a warning. */
+static bool looks_like_routing_key(const char *text) {
+    size_t length = 0;
+    while (isalnum((unsigned char)text[length])) {
+        length++;
+    }
+    return length == ROUTING_KEY_LENGTH && strcspn(text, "\n") == length;
+}
+
 /* Catches swapped files, and a file with more than the value. The message must not show the secret.
  */
 static enum error_code check_receiver(uint32_t receiver, const char *text, struct error *error) {
@@ -84,7 +118,7 @@ static enum error_code check_receiver(uint32_t receiver, const char *text, struc
     const char *end = text + strcspn(text, " \t\n");
     bool is_url = text_starts_with(text, "https://") || text_starts_with(text, "http://");
     bool wants_url = receiver != INIT_PAGERDUTY;
-    return is_url == wants_url && end[strspn(end, " \t\n")] == '\0'
+    return is_url == wants_url && end != text && end[strspn(end, " \t\n")] == '\0'
                ? ERROR_OK
                : error_set(error, ERROR_INVALID, "the file must hold only %s",
                            wants_url ? "a URL that begins with https:// or http://"
@@ -102,13 +136,18 @@ static enum error_code read_secrets(const struct options *options, struct init *
     }
     for (uint32_t i = 0; i < INIT_RECEIVER_COUNT; i++) {
         init->group.has_receiver[i] = options->receivers[i] != NULL;
-        if (options->receivers[i] != NULL &&
-            (read_secret(options->receivers[i], init_receiver_names[i], bundle, error) !=
-                 ERROR_OK ||
-             check_receiver(i, bundle->secrets[bundle->secret_count - 1].text, error) !=
-                 ERROR_OK)) {
+        if (options->receivers[i] == NULL) {
+            continue;
+        }
+        if (read_secret(options->receivers[i], init_receiver_names[i], bundle, error) != ERROR_OK) {
             return error_prefix(error, "--%s", init_receiver_names[i]);
         }
+        char *text = (char *)bundle->secrets[bundle->secret_count - 1].text; /* read_secret's own */
+        trim_pasted(text);
+        if (check_receiver(i, text, error) != ERROR_OK) {
+            return error_prefix(error, "--%s", init_receiver_names[i]);
+        }
+        init->group.has_odd_key |= i == INIT_PAGERDUTY && !looks_like_routing_key(text);
     }
     return ERROR_OK;
 }
@@ -426,9 +465,16 @@ static void append_group_commands(const struct init *init, struct buffer *out) {
 }
 
 static void append_remarks(const struct init_group *group, struct buffer *out) {
-    if (!group->has_receiver[INIT_PAGERDUTY] && !group->has_receiver[INIT_WEBHOOK]) {
-        buffer_append_format(out, "Without --pagerduty or --webhook, %s pages nobody.\n",
+    if (!group->has_receiver[INIT_PAGERDUTY] && !group->has_receiver[INIT_WEBHOOK] &&
+        !group->has_receiver[INIT_SLACK]) {
+        buffer_append_format(out, "Without --pagerduty, --slack or --webhook, %s pages nobody.\n",
                              group->is_extended ? "this node" : "the group");
+    }
+    if (group->has_odd_key) {
+        buffer_append_text(out,
+                           "Warning: a routing key of PagerDuty has 32 letters and digits, and "
+                           "this key doesn't. Copy the Integration Key of an Events API v2 "
+                           "integration, not an API key.\n");
     }
     if (group->control_count == 0) {
         buffer_append_text(out, "Warning: without --control hosts, a cut-off node votes "

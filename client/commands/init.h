@@ -11,7 +11,7 @@
 #define INIT_PORT_COUNT 3 /* a node uses three consecutive ports: peers, operators, HTTP */
 #define INIT_ADDRESS_SIZE (CONFIG_HOST_SIZE + 8)
 
-enum { INIT_PAGERDUTY, INIT_WEBHOOK, INIT_HEARTBEAT, INIT_RECEIVER_COUNT };
+enum { INIT_PAGERDUTY, INIT_WEBHOOK, INIT_SLACK, INIT_HEARTBEAT, INIT_RECEIVER_COUNT };
 
 struct init_node {
     char name[NAME_SIZE], region[NAME_SIZE];
@@ -35,6 +35,7 @@ struct init_group {
     bool is_extended;  /* --add: the group exists, and its last node is new */
     char predecessor[NAME_SIZE]; /* the node whose address the new node takes, or "" */
     bool has_receiver[INIT_RECEIVER_COUNT];
+    bool has_odd_key; /* the routing key does not have the form of PagerDuty's keys */
 };
 
 /* The names of the secrets that options->receivers become, and of the options themselves. */

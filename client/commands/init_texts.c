@@ -54,17 +54,19 @@ static void write_listen(const struct init_group *group, const struct config_add
                          INIT_ADDRESS(&own, 0), INIT_ADDRESS(&own, 1), INIT_ADDRESS(&http, 0));
 }
 
-const char *const init_receiver_names[INIT_RECEIVER_COUNT] = {"pagerduty", "webhook", "heartbeat"};
+const char *const init_receiver_names[INIT_RECEIVER_COUNT] = {"pagerduty", "webhook", "slack",
+                                                              "heartbeat"};
 
 /* The keys of the receivers that the user hasn't given are written as comments. */
 static void write_receivers(const bool has[INIT_RECEIVER_COUNT], struct buffer *out) {
-    buffer_append_format(out,
-                         "# Whom this node pages. `file:NAME` is one of the node's secrets.\n"
-                         "%salarm:\n%s  pagerduty: file:pagerduty\n%s  url: file:webhook\n"
-                         "%sheartbeat: {url: \"file:heartbeat\"}\n",
-                         has[INIT_PAGERDUTY] || has[INIT_WEBHOOK] ? "" : "#",
-                         has[INIT_PAGERDUTY] ? "" : "#", has[INIT_WEBHOOK] ? "" : "#",
-                         has[INIT_HEARTBEAT] ? "" : "#");
+    buffer_append_format(
+        out,
+        "# Whom this node pages. `file:NAME` is one of the node's secrets.\n"
+        "%salarm:\n%s  pagerduty: file:pagerduty\n%s  url: file:webhook\n%s  slack: file:slack\n"
+        "%sheartbeat: {url: \"file:heartbeat\"}\n",
+        has[INIT_PAGERDUTY] || has[INIT_WEBHOOK] || has[INIT_SLACK] ? "" : "#",
+        has[INIT_PAGERDUTY] ? "" : "#", has[INIT_WEBHOOK] ? "" : "#", has[INIT_SLACK] ? "" : "#",
+        has[INIT_HEARTBEAT] ? "" : "#");
 }
 
 void init_write_config(const struct init_group *group, const struct init_node *node,

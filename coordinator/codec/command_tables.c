@@ -326,6 +326,7 @@ static DEFINE_TABLE(outage_command_table, struct command_outage, outage_command,
     ROW_MESSAGE(struct command_outage, notes, outage_notes_table),
     ROW_ENUM(struct command_outage, proof, OUTAGE_PROOF_COUNT),
     ROW_TIME(struct command_outage, served_wall_ms),
+    ROW_TIME(struct command_outage, quorum_wall_ms),
 );
 /* clang-format on */
 

@@ -11,8 +11,11 @@
 #define LINE_SIZE 192
 #define OF_GROUP "-"
 
+#define ADDITION '+'
+#define KNOWN_COUNT 2
+
 enum { WORD_ALARM, WORD_SUBJECT, WORD_PHASE, WORD_KNOWN };
-#define WORD_COUNT (WORD_KNOWN + INCIDENT_RECEIVER_COUNT)
+#define WORD_COUNT (WORD_KNOWN + KNOWN_COUNT)
 
 static const char *const phase_words[] = {"ends", "holds"};
 static const char *const known_words[] = {"untold", "maybe", "told"};
@@ -31,6 +34,12 @@ void codec_encode_incident(const struct incident *incident, struct buffer *out) 
                          subject[0] == '\0' ? OF_GROUP : subject, phase_words[incident->holds],
                          known_words[incident->known[INCIDENT_PAGERDUTY]],
                          known_words[incident->known[INCIDENT_WEBHOOK]]);
+    if (incident->urgency != URGENCY_NOW || incident->known[INCIDENT_CHAT] != INCIDENT_UNTOLD) {
+        buffer_append_format(
+            out, "%c%s " OF_GROUP " holds %s %s\n", ADDITION, urgency_word(incident->urgency),
+            known_words[incident->known[INCIDENT_CHAT]],
+            known_words[incident->has_told_chat ? INCIDENT_TOLD : INCIDENT_UNTOLD]);
+    }
 }
 
 void codec_end_incidents(struct buffer *out) {
@@ -91,7 +100,7 @@ static bool read_incident(char *line, struct incident *incident) {
             return false;
         }
     }
-    for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+    for (size_t r = 0; r < KNOWN_COUNT; r++) {
         size_t known = find_word(known_words, ARRAY_LENGTH(known_words), words[WORD_KNOWN + r]);
         if (known == ARRAY_LENGTH(known_words)) {
             return false;
@@ -105,10 +114,22 @@ static bool read_incident(char *line, struct incident *incident) {
            read_subject(words[WORD_SUBJECT], incident->key.subject);
 }
 
+/* `columns` is what read_incident has made of a line that begins with ADDITION. */
+static void add_to_incident(const char *urgency, const struct incident *columns,
+                            struct incident *incident) {
+    for (enum urgency each = 0; each < URGENCY_COUNT; each++) {
+        incident->urgency = text_equal(urgency, urgency_word(each)) ? each : incident->urgency;
+    }
+    incident->known[INCIDENT_CHAT] = columns->known[0];
+    incident->has_told_chat =
+        incident->known[INCIDENT_CHAT] != INCIDENT_UNTOLD && columns->known[1] == INCIDENT_TOLD;
+}
+
 /* Reads the incidents up to the line "end". If `items` is NULL, only counts them. */
 static bool read_incidents(struct reader reader, struct incident *items, uint32_t *ret_count) {
     char line[LINE_SIZE];
     uint32_t count = 0;
+    struct incident *last = NULL;
     while (read_line(&reader, line)) {
         struct incident incident = {0};
         if (text_equal(line, LAST_LINE)) {
@@ -118,8 +139,12 @@ static bool read_incidents(struct reader reader, struct incident *items, uint32_
         if (!read_incident(line, &incident)) {
             return false;
         }
-        if (incident.key.alarm != ALARM_NONE && items != NULL) {
-            items[count] = incident;
+        if (line[0] == ADDITION && last != NULL) {
+            add_to_incident(line + 1, &incident, last);
+        }
+        last = incident.key.alarm != ALARM_NONE && items != NULL ? &items[count] : NULL;
+        if (last != NULL) {
+            *last = incident;
         }
         count += incident.key.alarm != ALARM_NONE;
     }

@@ -171,6 +171,7 @@ static DEFINE_TABLE(outage_record_table, struct outage_record, outage_record,
     ROW_MESSAGE(struct outage_record, notes, outage_notes_table),
     ROW_BOOL(struct outage_record, began_unseen),
     ROW_INDEX(struct outage_record, worse_index),
+    ROW_BOOL(struct outage_record, of_quorum),
 );
 
 static DEFINE_TABLE(run_tally_table, struct run_tally, run_tally,

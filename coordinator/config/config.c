@@ -100,6 +100,9 @@ static const struct value_row config_rows[] = {
     {"alarm.url", VALUE_TEXT, AT(alarm.url), .standard = "none", .reloadable = true,
      .doc = "a webhook: a URL, or `file:NAME` or `env:NAME` with one. It gets each alarm and its "
             "end as JSON by POST"},
+    {"alarm.slack", VALUE_TEXT, AT(alarm.slack), .standard = "none", .reloadable = true,
+     .doc = "URL of a Slack channel's incoming webhook, as `file:NAME` or `env:NAME`. The channel "
+            "gets each alarm and its end"},
     {"alarm.no_quorum_after", VALUE_DURATION, AT(alarm.no_quorum_ms), .low = 1000, .high = 3600000,
      .standard = "60s", .reloadable = true,
      .doc = "the alarm fires when this node has had no quorum for this long"},
@@ -277,7 +280,8 @@ bool config_is_private_url(const char *text) {
 }
 
 bool config_has_alarm(const struct node_config *config) {
-    return !is_none(config->alarm.pagerduty) || !is_none(config->alarm.url);
+    return !is_none(config->alarm.pagerduty) || !is_none(config->alarm.url) ||
+           !is_none(config->alarm.slack);
 }
 
 static void check_alarm(const struct yaml_node *root, const struct node_config *config,
@@ -292,13 +296,16 @@ static void check_alarm(const struct yaml_node *root, const struct node_config *
                    "pagerduty_url: an https:// URL is wanted here");
     }
     const struct {
-        const char *group, *text;
-    } urls[] = {{"alarm", config->alarm.url}, {"heartbeat", config->heartbeat.url}};
+        const char *group, *key, *text;
+    } urls[] = {{"alarm", "url", config->alarm.url},
+                {"alarm", "slack", config->alarm.slack},
+                {"heartbeat", "url", config->heartbeat.url}};
     for (size_t i = 0; i < ARRAY_LENGTH(urls); i++) {
         if (!is_none(urls[i].text) && !config_is_url(urls[i].text) &&
             secret_reference_parse(urls[i].text, NULL, &error) != ERROR_OK) {
-            find_error(findings, find_in(root, urls[i].group, "url"),
-                       "url: an https:// URL is wanted here, or file:NAME or env:NAME with one");
+            find_error(findings, find_in(root, urls[i].group, urls[i].key),
+                       "%s: an https:// URL is wanted here, or file:NAME or env:NAME with one",
+                       urls[i].key);
         }
     }
 }

@@ -48,6 +48,9 @@ static const struct value_row receiver_rows[] = {
      .doc = "the receiver gets messages of this severity or worse, `P0` to `P3`; default: `P3`, "
             "and `P2` for `statuspage`",
      .words = severity_words},
+    {"observe", VALUE_BOOL, AT(observes),
+     .doc = "the receiver is told of each failover that mode `observe` would have made; default: "
+            "`true` for `slack` and `webhook` unless `severity` is above `P3`"},
     DELAY_ROW(P0, "the receiver hears of a `P0` incident only after it has lasted this long"),
     DELAY_ROW(P1, "likewise for `P1`"),
     DELAY_ROW(P2, "likewise for `P2`"),
@@ -319,6 +322,19 @@ static void read_severity(const struct yaml_node *node, struct notify_receiver *
     }
 }
 
+/* Customers must never hear of a failover that didn't happen. */
+static void read_observe(const struct yaml_node *node, struct notify *notify,
+                         struct notify_receiver *receiver, struct spec_findings *findings) {
+    const struct yaml_node *value = yaml_find(node, "observe");
+    bool is_chat = receiver->kind == RECEIVER_SLACK || receiver->kind == RECEIVER_WEBHOOK;
+    notify->has_observe_key |= value != NULL;
+    if (value == NULL) {
+        receiver->observes = is_chat && receiver->severity == SEVERITY_P3;
+    } else if (receiver->observes && receiver->kind == RECEIVER_STATUSPAGE) {
+        find_error(findings, value, "observe: a status page shows only real moves");
+    }
+}
+
 static void check_delays(const struct yaml_node *node, const struct notify_receiver *receiver,
                          struct spec_findings *findings) {
     for (unsigned severity = receiver->severity + 1; severity < SEVERITY_COUNT; severity++) {
@@ -357,6 +373,7 @@ static void read_receiver(const struct yaml_node *node, struct notify *notify,
     read_addresses(node, receiver, findings);
     read_components(node, notify, receiver, findings);
     read_severity(node, receiver, findings);
+    read_observe(node, notify, receiver, findings);
     check_delays(node, receiver, findings);
     if (receiver->kind == RECEIVER_STATUSPAGE && receiver->server[0] == '\0') {
         (void)TEXT_COPY(receiver->server, STATUSPAGE_URL);

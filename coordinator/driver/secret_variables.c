@@ -44,5 +44,6 @@ void secret_variables_list(const struct state *state, const struct node_config *
     free(notify);
     on_secret(names, config->alarm.pagerduty, "alarm");
     on_secret(names, config->alarm.url, "alarm");
+    on_secret(names, config->alarm.slack, "alarm");
     on_secret(names, config->heartbeat.url, "heartbeat");
 }

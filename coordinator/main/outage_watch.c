@@ -6,17 +6,25 @@
 
 #include <assert.h>
 
+#include "core/lease.h"
 #include "explain/outage_news.h"
 
 /* How long the leader waits after its proposal of an OUTAGE entry has failed or was refused, so
  * that retries can't flood the Raft log. */
 #define AFTER_REFUSAL_MS 250
 
+/* This node's last time without a quorum. */
+struct quorum_gap {
+    uint64_t length_ms;         /* 0 if there is nothing to record */
+    uint64_t term, end_wall_ms; /* 0 while it lasts */
+};
+
 struct outage_watch {
     struct poller poller;
     struct noctuad *node;
     uint32_t outstanding; /* OUTAGE entries that were proposed, and have no result yet */
     uint64_t pause_until_ms;
+    struct quorum_gap gap;
     struct outage_memory memories[SERVICE_MAX];
 };
 
@@ -40,9 +48,53 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
     }
 }
 
+/* No lease is granted without a log entry, and a node that lacks an entry isn't elected. So if this
+ * node's time without a quorum has ended with its own election, no region got a lease meanwhile. */
+void outage_watch_note_quorum(struct outage_watch *watch, const struct facts *facts) {
+    uint64_t age_ms = facts_age_ms(facts);
+    if (age_ms > QUORUM_RECENT_MS) {
+        watch->gap = (struct quorum_gap){.length_ms = age_ms == UINT64_MAX ? 0 : age_ms};
+    } else if (watch->gap.term == 0) {
+        struct replica_status status;
+        replica_read_status(watch->node->replica, &status);
+        watch->gap.length_ms = status.role == REPLICA_LEADER ? watch->gap.length_ms : 0;
+        watch->gap.term = status.term;
+        watch->gap.end_wall_ms = facts->wall_ms;
+    }
+}
+
+static void propose_lost_leases(struct outage_watch *watch) {
+    struct poller *poller = &watch->poller;
+    const struct state *state = poller_state(poller);
+    const struct quorum_gap gap = watch->gap;
+    if (gap.term != poller->term || gap.length_ms == 0 || gap.length_ms > gap.end_wall_ms ||
+        !state_has(state, FEATURE_QUORUM_OUTAGES)) {
+        return;
+    }
+    watch->gap.length_ms = 0;
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        uint64_t lease_ms = state->spec.services[s].policy.lease_ms;
+        if (lease_region(state, s) == NONE_INDEX || gap.length_ms <= lease_ms) {
+            continue;
+        }
+        struct command command = {.kind = COMMAND_OUTAGE,
+                                  .term = poller->term,
+                                  .wall_ms = clock_wall_ms(watch->node->clock)};
+        command.outage =
+            (struct command_outage){.spec_index = state->spec_index,
+                                    .service = s,
+                                    .began_wall_ms = gap.end_wall_ms - gap.length_ms + lease_ms,
+                                    .quorum_wall_ms = gap.end_wall_ms};
+        watch->outstanding++;
+        poller->options.proposer.propose(poller->options.proposer.context, &command, on_proposed,
+                                         watch);
+    }
+}
+
 static void propose_news(struct poller *poller) {
     struct outage_watch *watch = (struct outage_watch *)poller;
     const struct proposer *proposer = &poller->options.proposer;
+    propose_lost_leases(watch);
     if (watch->outstanding > 0 || poller_now_ms(poller) < watch->pause_until_ms ||
         !has_open_outage(poller_state(poller))) {
         return;

@@ -47,7 +47,7 @@ static void report_reach(struct noctuad *node, const struct replica_status *stat
     if (report->tells_reach) {
         report_links(node, status, report);
         reach_watch_add_to_report(node->reach_watch, report);
-        receiver_reach_add_to_report(node->receiver_reach, report);
+        receiver_reach_add_to_report(node->receiver_reach, node->alarms.pager, report);
     }
 }
 

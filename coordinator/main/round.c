@@ -219,6 +219,7 @@ static void tell_people(uv_timer_t *timer) {
         }
     }
     alarms_judge(&node->alarms, &facts);
+    outage_watch_note_quorum(node->outage_watch, &facts);
     node_log_file_trouble(node, &facts);
     waiting_steps_note(&node->waiting_steps, &facts);
     messages_send_due(&node->messages, facts.leads && !node->ending);

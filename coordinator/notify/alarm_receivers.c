@@ -19,6 +19,7 @@ static const struct {
     RECEIVER("alarm.pagerduty", alarm.pagerduty, pagerduty_key, false),
     RECEIVER("alarm.pagerduty_url", alarm.pagerduty_url, pagerduty_url, true),
     RECEIVER("alarm.url", alarm.url, webhook_url, true),
+    RECEIVER("alarm.slack", alarm.slack, slack_url, true),
     RECEIVER("heartbeat.url", heartbeat.url, heartbeat_url, true),
 #undef RECEIVER
 };

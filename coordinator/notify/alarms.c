@@ -3,16 +3,19 @@
 #include "notify/alarms.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "base/text.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
+#include "explain/users.h"
 
 #define READINESS_EVERY_MS 5000 /* judging `not_ready` rehearses a move of every service */
 /* After this long, the probes have an opinion if they can form one at all. */
 #define HAS_PROBED_MS 60000
 #define RUNS_AGAIN_MS 12000 /* By this time, a full disk would have stopped the node again. */
 #define UPGRADE_MS 60000
+#define FROZEN_MS 5000 /* between two rounds */
 
 /* A node can judge these alarms without a quorum, and before it has caught up. */
 #define OWN_ALARMS                                                                                 \
@@ -49,7 +52,8 @@ static bool is_in_upgrade(const struct alarms *alarms, uint64_t now_ms) {
 /* Inherits the alarm's incident under the previous version's key. No cause is ever noted under that
  * key, so the incident soon ends. */
 static void end_old_key(struct alarms *alarms, enum alarm alarm) {
-    const struct incident old = {{alarm, ""}, true, {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
+    const struct incident old = {
+        .key = {alarm, ""}, .holds = true, .known = {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
     if ((alarms->old_keys & ALARM_BIT(alarm)) != 0) {
         alarms->old_keys &= ~ALARM_BIT(alarm);
         pager_inherit(alarms->pager, &old);
@@ -87,19 +91,36 @@ static bool is_crowded(const struct state *state, uint32_t region) {
     return count > INCIDENTS_ALONE_MAX;
 }
 
+/* Begins a page with what users get, and returns the length of that sentence. */
+static size_t say_users(const struct facts *facts, const struct concern *concern,
+                        char line[PAGER_DETAIL_SIZE]) {
+    uint64_t alarms[SERVICE_MAX] = {0};
+    if (concern->service != NONE_INDEX) {
+        alarms[concern->service] = ALARM_BIT(concern->alarm);
+    }
+    if (alarm_judge(concern->alarm) != ALARM_BY_ONE) {
+        users_say(facts, concern->service, alarms, line, PAGER_DETAIL_SIZE);
+    }
+    return strlen(line);
+}
+
 static void note_concern(void *context, const struct concern *concern) {
     const struct alarm_round *round = context;
     const struct state *state = round->facts->state;
     bool of_service = concern->service != NONE_INDEX;
     bool of_region = of_service && concern->region < state->spec.region_count;
-    char line[PAGER_DETAIL_SIZE];
-    size_t statement_length = concern_line(round->facts, concern, line, sizeof line);
+    char line[PAGER_DETAIL_SIZE] = "";
+    size_t statement_length = say_users(round->facts, concern, line);
+    statement_length += concern_line(round->facts, concern, line + statement_length,
+                                     sizeof line - statement_length);
     const struct incident_cause cause = {
         .alarm = concern->alarm,
         .service = of_service ? state->services[concern->service].name : "",
         .region = of_region ? state->spec.regions[concern->region].name : "",
         .is_crowded = of_region && is_crowded(state, concern->region),
         .page_after_ms = concern->page_after_ms,
+        .urgency = concern->urgency,
+        .is_imminent = concern->is_imminent,
         .told_once = concern->told_once,
         .is_vetoed = concern->is_vetoed,
         .news = concern->news,
@@ -174,9 +195,10 @@ static bool is_incident_over(void *context, const struct incident_key *key) {
                                    state_find_service(facts->state, key->subject));
 }
 
-static void end_stopped(struct alarms *alarms) {
-    const struct incident stopped = {
-        {ALARM_STOPPED, ""}, true, {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
+static void end_stopped(struct alarms *alarms, enum incident_known by_chat) {
+    const struct incident stopped = {.key = {ALARM_STOPPED, ""},
+                                     .holds = true,
+                                     .known = {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD, by_chat}};
     pager_inherit(alarms->pager, &stopped);
     pager_end(alarms->pager, &stopped.key);
 }
@@ -205,7 +227,7 @@ static void check_last_word(struct alarms *alarms, uint64_t now_ms) {
         return;
     }
     if (alarms->was_paged) {
-        end_stopped(alarms);
+        end_stopped(alarms, INCIDENT_MAYBE_TOLD);
     }
     alarms->last_word_ms = now_ms;
     alarms->is_checking = true;
@@ -223,11 +245,29 @@ void alarms_begin(struct alarms *alarms, uint64_t now_ms) {
     alarms->old_keys = OLD_ALARMS;
     if (!incident_memory_recall(alarms)) {
         alarms->upgrade_ms = now_ms;
-        end_stopped(alarms); /* the previous version didn't record whether it paged `stopped` */
+        /* The previous version didn't record whether it paged `stopped`. */
+        end_stopped(alarms, INCIDENT_UNTOLD);
     }
 }
 
+/* A node that was frozen, as a paused virtual machine is, knows only the past. It would take the
+ * others' moves for foreign changes, and its own silence for a lost quorum. Returns true while such
+ * a node must first listen. */
+static bool is_thawing(struct alarms *alarms, uint64_t now_ms) {
+    bool has_judged = alarms->round_ms != 0 && alarms->round_ms >= alarms->thawed_ms;
+    if (has_judged && now_ms - alarms->round_ms >= FROZEN_MS) {
+        alarms->thawed_ms = now_ms + ALARMS_HEARS_LEADER_MS;
+    }
+    alarms->round_ms = now_ms;
+    return now_ms < alarms->thawed_ms;
+}
+
 void alarms_judge(struct alarms *alarms, const struct facts *facts) {
+    if (is_thawing(alarms, facts->now_ms)) {
+        return;
+    }
+    bool has_just_begun = facts->now_ms - alarms->incidents.began_ms < ALARMS_HEARS_LEADER_MS;
+    pager_set_follows(alarms->pager, !facts->leads && (has_quorum(facts) || has_just_begun));
     struct alarm_round round = {alarms, facts, choose_alarms(alarms, facts)};
     incident_memory_inherit(alarms, facts);
     concerns_of_alarms(facts, round.judged, note_concern, &round);

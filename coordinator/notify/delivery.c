@@ -10,6 +10,7 @@
 #include "base/text.h"
 
 #define PAGE_BEGINS_WITHIN 1024 /* bytes */
+#define SECRET_STRETCH 6        /* so many equal bytes are hardly chance */
 #define FIRST_DELAY_MS 1000
 #define LONGEST_DELAY_MS 60000
 
@@ -101,6 +102,24 @@ enum delivery_result delivery_prove(const struct http_response *response, enum d
     return *ret_why == NULL     ? DELIVERY_DONE
            : is_repeat_harmless ? DELIVERY_AGAIN
                                 : DELIVERY_REFUSED;
+}
+
+void delivery_quote(const struct http_response *response, const char *secret,
+                    char ret[DELIVERY_QUOTE_SIZE]) {
+    size_t size;
+    const char *body = trim_body(response, &size);
+    size_t length = is_web_page(body, size) ? 0 : size;
+    length = length < DELIVERY_QUOTE_SIZE ? length : DELIVERY_QUOTE_SIZE - 1;
+    for (size_t at = 0; at < length; at++) {
+        ret[at] = body[at];
+    }
+    ret[length] = '\0';
+    for (size_t at = 0; at < length && at + SECRET_STRETCH <= size; at++) {
+        if (memmem(secret, strlen(secret), body + at, SECRET_STRETCH) != NULL) {
+            memset(ret + at, '*', at + SECRET_STRETCH < length ? SECRET_STRETCH : length - at);
+        }
+    }
+    (void)text_make_line(text_clean(ret));
 }
 
 uint32_t delivery_longer_ms(uint32_t last_ms, const struct http_response *response) {

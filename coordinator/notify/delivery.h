@@ -37,6 +37,12 @@ enum delivery_proof {
 enum delivery_result delivery_prove(const struct http_response *response, enum delivery_proof proof,
                                     const char **ret_why);
 
+#define DELIVERY_QUOTE_SIZE 121
+/* Writes the start of an answer as one line, or "" if the answer is a web page. Many servers repeat
+ * the request's URL or key, so each stretch that also occurs in `secret` is masked. */
+void delivery_quote(const struct http_response *response, const char *secret,
+                    char ret[DELIVERY_QUOTE_SIZE]);
+
 /* How long to wait after this failure: a second, then twice the last wait, at most a minute; longer
  * where the receiver says so. */
 uint32_t delivery_longer_ms(uint32_t last_ms, const struct http_response *response);

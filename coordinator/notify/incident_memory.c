@@ -55,10 +55,12 @@ void incident_memory_store_leader_list(struct alarms *alarms, uint64_t from, con
     memory->heard = list;
     memory->heard_from = from;
     memory->heard_ms = clock_boottime_ms(alarms->clock);
+    pager_hear_leader(alarms->pager, &list);
     /* The leader may have other receivers than this node, so this node's receivers may not have
-     * been told. */
+     * been told. Only a chat would show the repetition. */
     for (uint32_t i = 0; i < list.count; i++) {
-        for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        list.items[i].has_told_chat = false;
+        for (size_t r = 0; r < INCIDENT_CHAT; r++) {
             enum incident_known *known = &list.items[i].known[r];
             *known = *known == INCIDENT_TOLD ? INCIDENT_MAYBE_TOLD : *known;
         }

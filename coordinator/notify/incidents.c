@@ -13,6 +13,7 @@
 
 #define OUTAGE_GAP_MS 10000 /* an outage ends after this long without a cause */
 #define JUST_STARTED_MS 20000
+#define LEADER_FIRST_MS 3000
 #define REPEATS_MAX 6      /* so a changed outlook is paged within about five minutes */
 #define CALL_REPEATS_MAX 2 /* ... and a changed call to act within 20 s */
 #define REPEATS_FORGOTTEN_MS 600000
@@ -53,6 +54,10 @@ struct watch {
     char region[NAME_SIZE];
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
     bool is_crowded, announces, url_works, wakes, leads;
+    enum urgency urgency; /* of the cause */
+    bool is_imminent;
+    bool has_woken;  /* its incident is urgent */
+    bool can_wait;   /* the cause is urgent, but notify/wakes.h has lowered the page's urgency */
     bool was_missed; /* no cause was noted in the last round */
     bool told_once;  /* as in the cause that was noted last */
     /* This alarm is the only page of an outage that a person has decided about. */
@@ -78,6 +83,7 @@ void incidents_init(struct incidents *incidents, struct pager *pager, uint64_t n
     incidents->began_ms = now_ms;
     TAILQ_INIT(&incidents->watches);
     LIST_INIT(&incidents->outages);
+    LIST_INIT(&incidents->wakes.services);
 }
 
 static void forget_outages_before(struct incidents *incidents, uint64_t noted_ms) {
@@ -101,6 +107,7 @@ void incidents_finish(struct incidents *incidents) {
     }
     TAILQ_INIT(&incidents->watches);
     forget_outages_before(incidents, UINT64_MAX);
+    wakes_finish(&incidents->wakes);
 }
 
 static struct watch *find_watch(const struct incidents *incidents, enum alarm alarm,
@@ -194,6 +201,8 @@ static struct gist gist_of(const struct incident_cause *cause) {
 
 static void keep_line(struct watch *watch, const struct incident_cause *cause) {
     watch->of_line = gist_of(cause);
+    watch->urgency = cause->urgency;
+    watch->is_imminent = cause->is_imminent;
     watch->announces = cause->announces;
     watch->url_works = cause->url_works;
     watch->wakes = cause->wakes;
@@ -468,7 +477,7 @@ static void forget_ended_causes(struct incidents *incidents, uint64_t now_ms) {
 
 /* Returns true if the page must now be sent with its present text. */
 static bool note_call_to_act(const struct incidents *incidents, const struct watch *watch) {
-    if (!watch->wakes || watch->phase == WATCH_WAITS) {
+    if (!watch->wakes || watch->phase == WATCH_WAITS || watch->can_wait) {
         return false;
     }
     struct incident_key key =
@@ -476,7 +485,41 @@ static bool note_call_to_act(const struct incidents *incidents, const struct wat
     return pager_note_call(incidents->pager, &key, watch->leads);
 }
 
+static struct wake wake_of(const struct watch *watch, uint64_t now_ms) {
+    return (struct wake){.key = watch->key,
+                         .lasted_ms = now_ms - watch->since_ms,
+                         .has_waited = watch->can_wait,
+                         .announces = watch->announces,
+                         .is_imminent = watch->is_imminent,
+                         .needs_action = watch->wakes};
+}
+
+/* Decides whether an urgent cause can wait. A region's incident is always urgent. */
+static void judge_urgency(const struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
+    const struct wake wake = wake_of(watch, now_ms);
+    watch->has_woken =
+        watch->phase == WATCH_GROUPED || pager_is_urgent(incidents->pager, &watch->key);
+    watch->can_wait = watch->urgency == URGENCY_NOW && !watch->has_woken &&
+                      !wakes_allow(&incidents->wakes, incidents->pager, &wake, now_ms);
+}
+
+static void send_urgency(struct incidents *incidents, const struct watch *watch, uint64_t now_ms) {
+    enum urgency urgency = watch->can_wait ? URGENCY_SOON : watch->urgency;
+    pager_set_urgency(incidents->pager, &watch->key, urgency, watch->leads);
+    if (urgency == URGENCY_NOW && !watch->has_woken) {
+        const struct wake wake = wake_of(watch, now_ms);
+        wakes_count(&incidents->wakes, &wake, now_ms);
+    }
+}
+
 static void page_if_ready(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
+    judge_urgency(incidents, watch, now_ms);
+    /* The first page of an incident sets its urgency. The leader may have counted fewer wakes than
+     * this node, so a page that can wait must not get ahead of the leader's page. */
+    if (watch->phase == WATCH_WAITS && watch->can_wait && !watch->leads &&
+        now_ms - watch->due_ms < LEADER_FIRST_MS) {
+        return;
+    }
     if (watch->phase == WATCH_WAITS) {
         assign_incident(incidents, watch, now_ms);
     } else if (watch->phase == WATCH_GROUPED) {
@@ -484,6 +527,9 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
     }
     if (watch->phase == WATCH_ALONE && !watch->has_news) {
         pager_begin(incidents->pager, &watch->key, watch->line, NULL);
+    }
+    if (watch->phase == WATCH_ALONE) {
+        send_urgency(incidents, watch, now_ms);
     }
     if (note_call_to_act(incidents, watch)) {
         watch->has_news = true;
@@ -563,8 +609,7 @@ void incidents_each_owed(const struct incidents *incidents,
     const struct watch *watch;
     TAILQ_FOREACH(watch, &incidents->watches, link) {
         if (watch->told_once && watch->phase == WATCH_WAITS) {
-            visit(context,
-                  &(struct incident){watch->key, true, {INCIDENT_UNTOLD, INCIDENT_UNTOLD}});
+            visit(context, &(struct incident){.key = watch->key, .holds = true});
         }
     }
 }

@@ -74,6 +74,7 @@ uint32_t letter_free_addresses(const struct letter *letter);
 
 /* messenger_body.c: how a message looks to each kind of receiver. A result of NULL, or a failed
  * buffer, means that memory ran out. */
+json_t *text_for_slack(const char *text);
 json_t *message_for_slack(const struct message *message);
 json_t *message_for_webhook(const struct message *message, uint64_t wall_ms);
 /* Returns the request that creates or updates the incident. `shared` has a bit for each of the

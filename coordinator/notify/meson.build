@@ -17,8 +17,12 @@ notify_dep = declare_dependency(
     'messages.c',
     'messenger.c',
     'messenger_body.c',
+    'observations.c',
+    'page_body.c',
+    'page_chat.c',
     'pager.c',
     'receiver_reach.c',
+    'wakes.c',
     include_directories: include_directories('include'),
     dependencies: [
       base_dep,

@@ -233,6 +233,7 @@ static void send_for_service(struct messages *messages, const struct state *stat
         return;
     }
     send_to_receivers(messages, &subject);
+    messages_send_observations(messages, state, subject.service);
     for (uint32_t i = 0; i < state->run_count && state_has(state, FEATURE_RUN_MESSAGES); i++) {
         subject.run = &state->runs[i];
         if (text_equal(subject.run->service, own->name)) {

@@ -25,19 +25,23 @@ static json_t *escaped(const char *text) {
     return value;
 }
 
-json_t *message_for_slack(const struct message *message) {
-    char text[MESSENGER_TITLE_SIZE + MESSENGER_TEXT_SIZE + 8];
-    (void)snprintf(text, sizeof text, "[%s] %s\n%s", severity_text(message->severity),
-                   message->title, message->text);
+json_t *text_for_slack(const char *text) {
     json_t *body = json_object();
     (void)json_object_set_new(body, "text", escaped(text));
     (void)json_object_set_new(body, "mrkdwn", json_false());
     return body;
 }
 
+json_t *message_for_slack(const struct message *message) {
+    char text[MESSENGER_TITLE_SIZE + MESSENGER_TEXT_SIZE + 8];
+    (void)snprintf(text, sizeof text, "[%s] %s\n%s", severity_text(message->severity),
+                   message->title, message->text);
+    return text_for_slack(text);
+}
+
 static const char *kind_word(const struct message *message) {
     static const char *const words[] = {"initial", "progress", "resolution", "stopped"};
-    return message->test ? "test" : words[message->kind];
+    return message->test ? "test" : message->is_observation ? "observed" : words[message->kind];
 }
 
 json_t *message_for_webhook(const struct message *message, uint64_t wall_ms) {

@@ -6,18 +6,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/queue.h>
 
 #include "base/allocate.h"
-#include "base/json.h"
 #include "base/log.h"
 #include "base/text.h"
-#include "delivery.h"
+#include "page.h"
 
 #define LOOK_EVERY_MS 500
 #define SENDING_MAX 16 /* requests to one receiver at once */
-#define KEY_SIZE 256   /* PagerDuty's limit, with the NUL */
-#define SUMMARY_SIZE 1025
 /* The beginning of an inherited incident is sent again, because another node may have ended the
  * incident meanwhile. The pager waits this long first, because a node with a full disk restarts
  * every few seconds and would repeat the page each time. */
@@ -32,162 +28,25 @@
 #define CALL_LEFT_MS 10000  /* counts, on a follower, as sent by the leader after this long */
 #define WAKE_TRIES 2
 
-static const char *const receiver_words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook"};
-
-/* One incident at one receiver. */
-struct delivery {
-    struct page *page;
-    enum incident_receiver receiver;
-    bool sending, sends_beginning;
-    /* How often the end of a wake (see pager_note_call) may still be tried. The new text must
-     * arrive even if no end succeeds, so the request after a failed end is a beginning. */
-    uint32_t wake_tries;
-    bool has_end_failed;
-    enum incident_known known_before; /* what the receiver knew before the current request */
-    uint32_t sent_edition;
-    uint64_t next_ms;
-    uint32_t delay_ms;
-    struct pager_answer answer;
-};
-
-/* What this node has done about an incident's call to act. */
-enum call {
-    CALL_OWED, /* nobody has been woken for it */
-    CALL_LEFT, /* another node led. It may have died between the wake's end and its beginning */
-    CALL_SENT,
-};
-
-struct page {
-    TAILQ_ENTRY(page) link;
-    struct pager *pager;
-    struct incident incident;
-    uint32_t edition; /* counts changes of the two texts below; 0: inherited, without texts */
-    char detail[PAGER_DETAIL_SIZE];
-    char *services;                  /* NULL: none */
-    uint64_t again_ms;               /* when the beginning is sent again; 0: never */
-    uint64_t call_since_ms, call_ms; /* the start and the last round of a call to act; 0: none */
-    enum call call;
-    uint64_t lasted_ms; /* when a call last counted, by lasting or by beginning the incident */
-    bool is_fresh;      /* the incident has got its first text in this round */
-    uint64_t gone_ms;   /* since when the open incident has had no cause; 0: it has one */
-    struct delivery deliveries[INCIDENT_RECEIVER_COUNT];
-};
-
-struct pager {
-    struct http_client *http;
-    struct clock clock;
-    uv_timer_t timer;
-    char cluster[NAME_SIZE], node[NAME_SIZE];
-    struct pager_receivers receivers;
-    TAILQ_HEAD(, page) pages; /* oldest first */
-    uint32_t page_count;
-    uint32_t sending_count[INCIDENT_RECEIVER_COUNT];
-    uint64_t echo_until_ms[ALARM_COUNT]; /* ECHO_MS after this node last ended the alarm */
-    bool well, beating;
-    uint64_t beat_ms; /* when the next heartbeat is due */
-    struct delivery_end end;
-};
+static const char *const receiver_words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook",
+                                                                    "slack"};
 
 static uint64_t now_of(const struct pager *pager) {
     return clock_boottime_ms(&pager->clock);
 }
 
-static const char *address_of(const struct pager_receivers *receivers,
-                              enum incident_receiver receiver) {
+const char *pager_address_of(const struct pager_receivers *receivers,
+                             enum incident_receiver receiver) {
     if (receiver == INCIDENT_PAGERDUTY) {
         return receivers->pagerduty_key[0] == '\0' ? "" : receivers->pagerduty_url;
     }
-    return receivers->webhook_url;
+    return receiver == INCIDENT_CHAT ? receivers->slack_url : receivers->webhook_url;
 }
 
-/* --- what receivers get --- */
-
-/* Adds whom the incident is about. `service` and `region` are null unless the incident is about one
- * service or one region. `services` lists all services that the incident covers. */
-static void set_subject(json_t *object, const struct page *page) {
-    const char *subject = page->incident.key.subject;
-    bool of_region = text_starts_with(subject, INCIDENT_REGION_PREFIX);
-    bool of_service = !of_region && subject[0] != '\0';
-    json_t *services = json_array();
-    const char *names = of_service ? subject : page->services != NULL ? page->services : "";
-    while (*names != '\0') {
-        size_t length = strcspn(names, " ");
-        (void)json_array_append_new(services, json_stringn(names, length));
-        names += length + strspn(names + length, " ");
-    }
-    (void)json_object_set_new(object, "service", of_service ? json_string(subject) : json_null());
-    (void)json_object_set_new(object, "region",
-                              of_region ? json_string(subject + strlen(INCIDENT_REGION_PREFIX))
-                                        : json_null());
-    (void)json_object_set_new(object, "services", services);
-}
-
-static const char *action_of(const struct delivery *delivery) {
-    return delivery->sends_beginning ? "trigger" : "resolve";
-}
-
-/* Every alarm is sent as critical. Rules in PagerDuty can lower the severity by `class`. */
-static json_t *pagerduty_body(const struct delivery *delivery, const char *key,
-                              const char *summary) {
-    const struct page *page = delivery->page;
-    const struct pager *pager = page->pager;
-    json_t *body = json_object();
-    json_set_text(body, "routing_key", pager->receivers.pagerduty_key);
-    json_set_text(body, "event_action", action_of(delivery));
-    json_set_text(body, "dedup_key", key);
-    if (delivery->sends_beginning) {
-        json_t *payload = json_object();
-        json_t *details = json_object();
-        json_set_text(payload, "summary", summary);
-        json_set_text(payload, "source", pager->node);
-        json_set_text(payload, "severity", "critical");
-        json_set_text(payload, "component", "noctua");
-        json_set_text(payload, "group", pager->cluster);
-        json_set_text(payload, "class", alarm_word(page->incident.key.alarm));
-        json_set_text(details, "detail", page->detail);
-        set_subject(details, page);
-        (void)json_object_set_new(payload, "custom_details", details);
-        (void)json_object_set_new(body, "payload", payload);
-    }
-    return body;
-}
-
-static json_t *webhook_body(const struct delivery *delivery, const char *key, const char *summary) {
-    const struct page *page = delivery->page;
-    const struct pager *pager = page->pager;
-    char at[CLOCK_TEXT_SIZE];
-    json_t *body = json_object();
-    json_set_text(body, "action", action_of(delivery));
-    json_set_text(body, "alarm", alarm_word(page->incident.key.alarm));
-    json_set_text(body, "key", key);
-    json_set_text(body, "cluster", pager->cluster);
-    json_set_text(body, "node", pager->node);
-    set_subject(body, page);
-    json_set_text(body, "summary", summary);
-    json_set_text(body, "at", clock_format_utc(clock_wall_ms(&pager->clock), at));
-    return body;
-}
-
-static json_t *body_of(const struct delivery *delivery) {
-    const struct page *page = delivery->page;
-    const struct pager *pager = page->pager;
-    enum alarm alarm = page->incident.key.alarm;
-    const char *subject = page->incident.key.subject;
-    const char *whose = alarm_judge(alarm) == ALARM_BY_ONE ? pager->node : subject;
-    const char *detail = page->detail[0] != '\0' ? page->detail : subject;
-    char key[KEY_SIZE];
-    char summary[SUMMARY_SIZE];
-    (void)snprintf(key, sizeof key, "%s/%s%s%s", pager->cluster, alarm_word(alarm),
-                   whose[0] == '\0' ? "" : "/", whose);
-    if (alarm_judge(alarm) == ALARM_BY_ONE || page->detail[0] == '\0') {
-        (void)snprintf(summary, sizeof summary, "%s: %s (%s)%s%s", pager->cluster, alarm_doc(alarm),
-                       pager->node, detail[0] == '\0' ? "" : ": ", detail);
-    } else {
-        (void)snprintf(summary, sizeof summary, "%s: %s", pager->cluster, detail);
-    }
-    (void)text_clean(summary); /* the receiver refuses text that isn't UTF-8 */
-    return delivery->receiver == INCIDENT_PAGERDUTY ? pagerduty_body(delivery, key, summary)
-                                                    : webhook_body(delivery, key, summary);
+static const char *secret_of(const struct pager_receivers *receivers,
+                             enum incident_receiver receiver) {
+    return receiver == INCIDENT_PAGERDUTY ? receivers->pagerduty_key
+                                          : pager_address_of(receivers, receiver);
 }
 
 /* --- delivery --- */
@@ -196,7 +55,7 @@ static json_t *body_of(const struct delivery *delivery) {
 static bool is_owed(const struct delivery *delivery) {
     const struct page *page = delivery->page;
     enum incident_known known = page->incident.known[delivery->receiver];
-    if (address_of(&page->pager->receivers, delivery->receiver)[0] == '\0') {
+    if (pager_address_of(&page->pager->receivers, delivery->receiver)[0] == '\0') {
         return false;
     }
     return page->incident.holds
@@ -220,6 +79,25 @@ static const char *refusal_cause(long status) {
     }
 }
 
+/* Adds the receiver's own words to a refusal, and remembers the refusal until the receiver accepts
+ * a beginning. PagerDuty accepts some ends that it can't match, so an end proves nothing. */
+static void note_refusal(struct delivery *delivery, const struct http_response *response,
+                         enum delivery_result result) {
+    struct pager *pager = delivery->page->pager;
+    struct pager_refusal *refusal = &pager->refusals[delivery->receiver];
+    if (result == DELIVERY_REFUSED) {
+        char quote[DELIVERY_QUOTE_SIZE];
+        delivery_quote(response, secret_of(&pager->receivers, delivery->receiver), quote);
+        (void)TEXT_APPEND(delivery->answer.words, "%s%s", quote[0] == '\0' ? "" : ": ", quote);
+        (void)text_clean(delivery->answer.words);
+        *refusal = (struct pager_refusal){.at_ms = now_of(pager)};
+        (void)TEXT_APPEND(refusal->words, "status %ld%s%s", (long)response->status,
+                          quote[0] == '\0' ? "" : ": ", quote);
+    } else if (result == DELIVERY_DONE && delivery->sends_beginning) {
+        *refusal = (struct pager_refusal){0};
+    }
+}
+
 static void note_answer(struct delivery *delivery, const struct http_response *response,
                         enum delivery_result result, const char *unproven) {
     const struct incident_key *key = &delivery->page->incident.key;
@@ -233,6 +111,7 @@ static void note_answer(struct delivery *delivery, const struct http_response *r
     if (response->status != 0) {
         (void)TEXT_APPEND(delivery->answer.words, " (status %ld)", (long)response->status);
     }
+    note_refusal(delivery, response, result);
     if (result == DELIVERY_DONE) {
         LOG_EVENT(ALARM_SENT, LOG_TEXT("alarm", alarm_word(key->alarm)),
                   LOG_TEXT("service", key->subject), LOG_TEXT("action", action_of(delivery)),
@@ -252,9 +131,11 @@ static void on_answer(void *context, const struct http_response *response) {
     struct page *page = delivery->page;
     enum incident_known *known = &page->incident.known[delivery->receiver];
     const char *unproven;
-    enum delivery_result result = delivery_prove(
-        response, delivery->receiver == INCIDENT_PAGERDUTY ? PROOF_PAGERDUTY : PROOF_WEBHOOK,
-        &unproven);
+    static const enum delivery_proof proofs[INCIDENT_RECEIVER_COUNT] = {PROOF_PAGERDUTY,
+                                                                        PROOF_WEBHOOK, PROOF_SLACK};
+    enum delivery_result result = delivery_prove(response, proofs[delivery->receiver], &unproven);
+    bool is_current =
+        delivery->sent_edition == page->edition || delivery->receiver == INCIDENT_CHAT;
     delivery->sending = false;
     page->pager->sending_count[delivery->receiver]--;
     if (result == DELIVERY_AGAIN) {
@@ -268,13 +149,14 @@ static void on_answer(void *context, const struct http_response *response) {
             delivery->has_end_failed = true;
         }
     } else {
-        *known = !delivery->sends_beginning                ? INCIDENT_UNTOLD
-                 : delivery->sent_edition == page->edition ? INCIDENT_TOLD
-                                                           : INCIDENT_MAYBE_TOLD;
+        *known = !delivery->sends_beginning ? INCIDENT_UNTOLD
+                 : is_current               ? INCIDENT_TOLD
+                                            : INCIDENT_MAYBE_TOLD;
         delivery->wake_tries = delivery->sends_beginning ? delivery->wake_tries : 0;
         delivery->has_end_failed = false;
         delivery->delay_ms = 0;
     }
+    page->incident.has_told_chat &= page->incident.known[INCIDENT_CHAT] != INCIDENT_UNTOLD;
     note_answer(delivery, response, result, unproven);
 }
 
@@ -283,17 +165,20 @@ static void send_if_due(struct delivery *delivery, uint64_t now_ms) {
     struct pager *pager = page->pager;
     enum incident_receiver receiver = delivery->receiver;
     if (delivery->sending || !is_owed(delivery) || now_ms < delivery->next_ms ||
-        pager->sending_count[receiver] == SENDING_MAX) {
+        pager->sending_count[receiver] == SENDING_MAX ||
+        (receiver == INCIDENT_CHAT && !page_chat_is_ours(page, now_ms))) {
         return;
     }
     delivery->sends_beginning =
         page->incident.holds && (delivery->wake_tries == 0 || delivery->has_end_failed);
     delivery->sent_edition = page->edition;
     delivery->known_before = page->incident.known[receiver];
-    delivery->sending = delivery_send(pager->http, "POST", address_of(&pager->receivers, receiver),
-                                      NULL, body_of(delivery), on_answer, delivery);
+    delivery->sending =
+        delivery_send(pager->http, "POST", pager_address_of(&pager->receivers, receiver), NULL,
+                      page_body(delivery), on_answer, delivery);
     if (delivery->sending) {
         page->incident.known[receiver] = INCIDENT_MAYBE_TOLD;
+        page->incident.has_told_chat |= receiver == INCIDENT_CHAT;
         pager->sending_count[receiver]++;
     }
 }
@@ -304,6 +189,26 @@ static void tell_again(struct delivery *delivery) {
     *known = *known == INCIDENT_TOLD ? INCIDENT_MAYBE_TOLD : *known;
     delivery->next_ms = 0;
     delivery->answer = (struct pager_answer){0};
+}
+
+/* A chat would show a repetition, so it hears of each beginning only once. */
+static void repeat_beginning(struct page *page) {
+    for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        if (r != INCIDENT_CHAT || page->incident.key.alarm == ALARM_TEST) {
+            tell_again(&page->deliveries[r]);
+        }
+    }
+}
+
+/* Makes the receivers get the incident's end, and then its beginning. An end would mislead the
+ * readers of a chat, so a chat gets only the beginning. */
+static void wake(struct page *page) {
+    for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        bool is_known = page->incident.known[r] != INCIDENT_UNTOLD;
+        page->deliveries[r].wake_tries = is_known && r != INCIDENT_CHAT ? WAKE_TRIES : 0;
+        tell_again(&page->deliveries[r]);
+    }
+    page->rose_ms = 0;
 }
 
 static bool is_told(const struct page *page) {
@@ -330,10 +235,10 @@ void pager_send(struct pager *pager) {
         bool is_again = page->again_ms != 0 && now_ms >= page->again_ms && page->gone_ms == 0;
         page->again_ms = is_again ? 0 : page->again_ms;
         page->is_fresh = false;
+        if (is_again) {
+            repeat_beginning(page);
+        }
         for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
-            if (is_again) {
-                tell_again(&page->deliveries[r]);
-            }
             send_if_due(&page->deliveries[r], now_ms);
         }
         if (!page->incident.holds && is_told(page)) {
@@ -388,8 +293,10 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     }
     page->is_fresh = page->is_fresh || !was_begun;
     page->gone_ms = 0;
-    for (size_t r = 0; was_begun && r < INCIDENT_RECEIVER_COUNT; r++) {
-        tell_again(&page->deliveries[r]);
+    if (was_begun) {
+        repeat_beginning(page);
+    } else {
+        page->begun_ms = now_of(pager);
     }
     free(page->services);
     page->services = services == NULL ? NULL : allocate_text(services);
@@ -407,12 +314,18 @@ void pager_inherit(struct pager *pager, const struct incident *incident) {
     if (page == NULL) {
         return;
     }
-    page->incident.holds = page->incident.holds || page->edition == 0;
+    if (page->edition == 0) {
+        page->incident.holds = true;
+        page->incident.urgency = incident->urgency;
+    } else if (incident->holds && incident->urgency > page->incident.urgency) {
+        page->rose_ms = now_of(pager); /* the last leader has ended before its wake */
+    }
+    page->incident.has_told_chat |= incident->has_told_chat;
     for (size_t r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
         if (page->incident.known[r] == INCIDENT_UNTOLD) {
             page->incident.known[r] = incident->known[r];
         }
-        if (incident->known[r] == INCIDENT_TOLD) {
+        if (incident->known[r] == INCIDENT_TOLD && r != INCIDENT_CHAT) {
             page->again_ms = now_of(pager) + INHERITED_AGAIN_MS;
         }
     }
@@ -425,6 +338,31 @@ void pager_begin_again(struct pager *pager, const struct incident_key *key, cons
         page->incident.holds = false; /* makes pager_begin take the new text; no end is sent */
         pager_begin(pager, key, detail, services);
     }
+}
+
+void pager_set_urgency(struct pager *pager, const struct incident_key *key, enum urgency urgency,
+                       bool leads) {
+    struct page *page = find_page(pager, key);
+    uint64_t now_ms = now_of(pager);
+    if (page == NULL) {
+        return;
+    }
+    bool rises = urgency < page->incident.urgency && pager_known(pager, key) != INCIDENT_UNTOLD;
+    page->incident.urgency = urgency;
+    if (rises) {
+        page->is_fresh = true; /* a call to act needs no wake of its own */
+        page->edition++;
+        page->rose_ms = now_ms;
+        repeat_beginning(page);
+    }
+    if (leads && page->rose_ms != 0 && now_ms - page->rose_ms < CALL_LEFT_MS) {
+        wake(page);
+    }
+}
+
+bool pager_is_urgent(const struct pager *pager, const struct incident_key *key) {
+    const struct page *page = find_page(pager, key);
+    return page != NULL && page->incident.holds && page->incident.urgency == URGENCY_NOW;
 }
 
 bool pager_note_call(struct pager *pager, const struct incident_key *key, bool leads) {
@@ -451,9 +389,8 @@ bool pager_note_call(struct pager *pager, const struct incident_key *key, bool l
     if (!leads || page->call == CALL_SENT) {
         return false;
     }
-    for (size_t r = 0; page->call == CALL_OWED && r < INCIDENT_RECEIVER_COUNT; r++) {
-        page->deliveries[r].wake_tries =
-            page->incident.known[r] == INCIDENT_UNTOLD ? 0 : WAKE_TRIES;
+    if (page->call == CALL_OWED) {
+        wake(page);
     }
     page->call = CALL_SENT;
     return true;
@@ -497,12 +434,17 @@ uint32_t pager_answers(const struct pager *pager, const struct incident_key *key
     const struct page *page = find_page(pager, key);
     uint32_t count = 0;
     for (enum incident_receiver r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
-        if (address_of(&pager->receivers, r)[0] != '\0') {
+        if (pager_address_of(&pager->receivers, r)[0] != '\0') {
             answers[count] = page == NULL ? (struct pager_answer){0} : page->deliveries[r].answer;
             answers[count++].receiver = receiver_words[r];
         }
     }
     return count;
+}
+
+const struct pager_refusal *pager_last_refusal(const struct pager *pager,
+                                               enum incident_receiver receiver) {
+    return pager->refusals[receiver].at_ms == 0 ? NULL : &pager->refusals[receiver];
 }
 
 void pager_each(const struct pager *pager,
@@ -581,8 +523,9 @@ void pager_configure(struct pager *pager, const struct pager_receivers *receiver
     const struct pager_receivers *old = &pager->receivers;
     for (enum incident_receiver r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
         bool is_same =
-            text_equal(address_of(old, r), address_of(receivers, r)) &&
+            text_equal(pager_address_of(old, r), pager_address_of(receivers, r)) &&
             (r != INCIDENT_PAGERDUTY || text_equal(old->pagerduty_key, receivers->pagerduty_key));
+        pager->refusals[r] = is_same ? pager->refusals[r] : (struct pager_refusal){0};
         struct page *page = is_same ? NULL : TAILQ_FIRST(&pager->pages);
         for (; page != NULL; page = TAILQ_NEXT(page, link)) {
             tell_again(&page->deliveries[r]);

@@ -1,6 +1,6 @@
 /* The poller that tests whether this node can reach the receivers of pages and of messages. A test
  * reads the receiver's secret and opens a connection, with TLS for https://. It sends no request,
- * so nobody is paged or messaged, and a key that the receiver would refuse stays unnoticed. The
+ * so nobody is paged or messaged, and a wrong key shows only when an alarm is refused. The
  * results go into the node's report. */
 #include <stdio.h>
 #include <string.h>
@@ -12,8 +12,8 @@
 #include "poller/reach_record.h"
 #include "delivery.h"
 
-/* Positions in the array `slots`. The spec's receivers follow from OF_NOTIFY on. */
-enum { OF_PAGERDUTY, OF_WEBHOOK, OF_NOTIFY, SLOT_COUNT = OF_NOTIFY + RECEIVER_MAX };
+/* The array `slots` begins with the receivers of alarms. The spec's receivers follow. */
+enum { OF_NOTIFY = INCIDENT_RECEIVER_COUNT, SLOT_COUNT = OF_NOTIFY + RECEIVER_MAX };
 
 struct receiver_slot {
     struct reach_record route; /* its id is 0 if this slot has no receiver */
@@ -69,11 +69,13 @@ static uint64_t services_of_receiver(const struct receiver_reach *routes,
 static void assign_slots(struct receiver_reach *routes) {
     const struct node_config *config = routes->messages->config;
     uint64_t spec_index = poller_state(&routes->poller)->spec_index;
-    assign_slot(&routes->slots[OF_PAGERDUTY], ROUTE_PAGES, "alarm.pagerduty",
+    assign_slot(&routes->slots[INCIDENT_PAGERDUTY], ROUTE_PAGES, "alarm.pagerduty",
                 text_equal(config->alarm.pagerduty, "none") ? NULL : config->alarm.pagerduty_url,
                 UINT64_MAX);
-    assign_slot(&routes->slots[OF_WEBHOOK], ROUTE_PAGES, "alarm.url",
+    assign_slot(&routes->slots[INCIDENT_WEBHOOK], ROUTE_PAGES, "alarm.url",
                 text_equal(config->alarm.url, "none") ? NULL : config->alarm.url, UINT64_MAX);
+    assign_slot(&routes->slots[INCIDENT_CHAT], ROUTE_PAGES, "alarm.slack",
+                text_equal(config->alarm.slack, "none") ? NULL : config->alarm.slack, UINT64_MAX);
     if (routes->poller.spec_index == spec_index || !messages_read_notify(routes->messages)) {
         return;
     }
@@ -135,16 +137,16 @@ static void test_message_receiver(struct receiver_reach *routes, struct receiver
     explicit_bzero(secret, sizeof secret);
 }
 
-/* Tests the reach to PagerDuty or to the webhook. If the secret can't be read, there is no URL and
+/* Tests the reach to a receiver of alarms. If the secret can't be read, there is no URL and
  * the test counts as passed, because the report already names that secret (unread_secret). */
 static void test_alarm_receiver(struct receiver_reach *routes, struct receiver_slot *slot,
-                                bool of_pagerduty) {
+                                enum incident_receiver receiver) {
     static const struct http_response nothing_to_test = {.error.code = ERROR_OK};
     struct pager_receivers receivers;
     struct unread_secret unread[ALARM_SECRET_MAX];
     (void)alarm_receivers_read(routes->messages->config, &receivers, unread);
-    const char *url = of_pagerduty ? receivers.pagerduty_url : receivers.webhook_url;
-    if (url[0] == '\0' || (of_pagerduty && receivers.pagerduty_key[0] == '\0')) {
+    const char *url = pager_address_of(&receivers, receiver);
+    if (url[0] == '\0') {
         on_receiver_tested(slot, &nothing_to_test);
     } else {
         connect_to(routes, slot, url, false);
@@ -165,7 +167,7 @@ static void test_due_receivers(struct poller *poller) {
         slot->tested_id = slot->route.id;
         reach_begin_test(&slot->route, now_ms);
         if (i < OF_NOTIFY) {
-            test_alarm_receiver(routes, slot, i == OF_PAGERDUTY);
+            test_alarm_receiver(routes, slot, (enum incident_receiver)i);
         } else {
             test_message_receiver(routes, slot,
                                   &routes->messages->notify->receivers[i - OF_NOTIFY]);
@@ -173,8 +175,26 @@ static void test_due_receivers(struct poller *poller) {
     }
 }
 
-void receiver_reach_add_to_report(struct receiver_reach *routes, struct report *report) {
+/* The tests can't see a refusal, so the pager's last refusal gets an entry of its own. */
+static void report_refusal(const struct reach_record *route, const struct pager_refusal *refusal,
+                           uint64_t now_ms, struct report *report) {
+    if (refusal != NULL && route->id != 0) {
+        struct reach_record refused = *route;
+        refused.id = reach_id_add(route->id, REACH_REFUSED);
+        refused.is_reported = true;
+        refused.failing_since_ms = refused.failed_ms = refusal->at_ms;
+        (void)snprintf(refused.cause, sizeof refused.cause, REACH_REFUSED "%s", refusal->words);
+        reach_report_failure(&refused, now_ms, report);
+    }
+}
+
+void receiver_reach_add_to_report(struct receiver_reach *routes, const struct pager *pager,
+                                  struct report *report) {
     assign_slots(routes);
+    for (enum incident_receiver r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        report_refusal(&routes->slots[r].route, pager_last_refusal(pager, r),
+                       poller_now_ms(&routes->poller), report);
+    }
     for (uint32_t i = 0; i < SLOT_COUNT; i++) {
         reach_report_failure(&routes->slots[i].route, poller_now_ms(&routes->poller), report);
     }

@@ -11,8 +11,9 @@ static void answer_here(struct operator_request *request) {
     uint32_t count = calls->test_alarm(calls->context, request->client->actor,
                                        request->message->alarm_test->for_ms, answers);
     if (count == 0) {
-        request_fail(request, EXIT_CODE_REFUSED, "NOT_FOUND",
-                     "no receiver: set `alarm.pagerduty` or `alarm.url` in noctuad.yaml");
+        request_fail(
+            request, EXIT_CODE_REFUSED, "NOT_FOUND",
+            "no receiver: set `alarm.pagerduty`, `alarm.slack` or `alarm.url` in noctuad.yaml");
         return;
     }
     struct answer answer = {.document = json_array()};

@@ -76,6 +76,7 @@ sim_sources = files(
   'nights/night_runbook.c',
   'nights/random_rule.c',
   'nights/score.c',
+  'nights/score_claims.c',
   'nights/score_faults.c',
   'nights/score_limits.c',
   'nights/score_writes.c',

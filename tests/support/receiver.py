@@ -19,8 +19,10 @@ class Receiver:
                 status = receiver.statuses.pop(0) if receiver.statuses else 202
                 receiver.got.append((self.command, self.path, json.loads(body or b"null"), status))
                 self.send_response(status)
-                self.send_header("Content-Length", "0")
+                answer = b"ok" if self.path == "/chat" and status < 300 else b""  # as Slack answers
+                self.send_header("Content-Length", str(len(answer)))
                 self.end_headers()
+                self.wfile.write(answer)
 
             do_GET = do_POST = answer
 

@@ -14,12 +14,7 @@ from score import Score
 from whole_shop import EAST
 
 # The goals that an event is known to miss, in some runs or in all.
-KNOWN_MISSES = {
-    "drill, there": {"wakes"},
-    "drill, back": {"wakes"},
-    "home dies": {"wakes"},
-    "the way back": {"wakes"},
-}
+KNOWN_MISSES = {}
 NGINX_RETRY_S = 12  # by default, nginx leaves a server alone for 10 s after a refused connection
 MEND_S = 90  # how long a team needs to notice a fault and to mend it
 
@@ -102,7 +97,9 @@ def make_a_replica_of_home(shop):
     if find_run(lambda run: is_at_rest(run, 3))["waits"]:
         shop.typed += shop.east.rebuild(shop.type(f"runs {number} --output").stdout)
         shop.type(f"runs retry {number}")
-    return find_run(lambda run: run["number"] == number and run["ended_at"])["phase"] == "done"
+    is_done = find_run(lambda run: run["number"] == number and run["ended_at"])["phase"] == "done"
+    time.sleep(30)
+    return is_done
 
 
 def test_the_death_of_home(open_shop):

@@ -295,6 +295,7 @@ static void read_spec(struct spec_reader *reader, const struct yaml_node *root) 
     read_regions(reader, yaml_find(root, "regions"));
     read_services(reader, yaml_find(root, "services"));
     read_receivers(yaml_find(root, "notify"), &reader->notify, reader->findings);
+    reader->spec->has_observe_key = reader->notify.has_observe_key;
     check_spec(reader);
     doubt_spec(root, reader->findings);
 }

@@ -230,6 +230,27 @@ static uint64_t find_end_wall_ms(const struct command *command,
     return served_ms < command->wall_ms ? served_ms : command->wall_ms;
 }
 
+/* The ledger must count no time twice. An open outage covers the time without a quorum already. */
+static enum core_error add_outage_of_quorum(struct apply *a) {
+    const struct command_outage *c = &a->command->outage;
+    const struct service *s = &a->state->services[c->service];
+    if (!state_has(a->state, FEATURE_QUORUM_OUTAGES)) {
+        return CORE_NOT_SUPPORTED;
+    }
+    uint64_t earliest_ms = larger(s->watched_wall_ms, last_outage_end_wall_ms(a->state, s->name));
+    struct outage_record outage = {.began_wall_ms = larger(c->began_wall_ms, earliest_ms),
+                                   .of_quorum = true};
+    if (c->spec_index != a->state->spec_index || !service_is_managed(s) ||
+        s->outage.began_wall_ms != 0 || outage.began_wall_ms >= c->quorum_wall_ms) {
+        return CORE_CHANGED;
+    }
+    (void)TEXT_COPY(outage.service, s->name);
+    (void)TEXT_COPY(outage.region, region_name(a->state, s->active));
+    (void)TEXT_COPY(outage.active, outage.region);
+    end_outage(a, &outage, c->quorum_wall_ms);
+    return CORE_OK;
+}
+
 /* Only the leader knows what a request or a name server has answered, so apply trusts it for that.
  * But no outage ends while the votes say that the active region can't serve users. */
 enum core_error apply_outage(struct apply *a) {
@@ -243,6 +264,9 @@ enum core_error apply_outage(struct apply *a) {
     }
     if ((unsigned)c->proof >= OUTAGE_PROOF_COUNT || (unsigned)c->notes.url >= OUTAGE_URL_COUNT) {
         return CORE_MALFORMED;
+    }
+    if (c->quorum_wall_ms != 0) {
+        return add_outage_of_quorum(a);
     }
     struct service *s = &a->state->services[c->service];
     struct outage_record *outage = &s->outage;

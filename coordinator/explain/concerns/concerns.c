@@ -41,7 +41,7 @@ static const struct row rows[] = {
     {{word, CONCERN_##level, ALARM_##alarm, meaning, remedy}, OF_##subject, concern_##test, predicate}
     ROW("NO QUORUM",           GROUP,    NOW,  NO_QUORUM,         no_quorum,         NULL,
         "This node sees no majority of the nodes. Nothing moves, and commands are "
-        "refused. The alarm fires after `alarm.no_quorum_after`.", NULL),
+        "refused. The alarm fires after `alarm.no_quorum_after`, or earlier if a lease runs out.", NULL),
     ROW("TAKEN OVER",          GROUP,    NOW,  SUPERSEDED,        superseded,        NULL,
         "A newer group has adopted these services, so this group has given them up.", NULL),
     ROW("NOT ADOPTED",         GROUP,    NOW,  NONE,              not_adopted,       NULL,
@@ -185,6 +185,14 @@ static const struct row rows[] = {
     ROW("too few observers",   GROUP,    SOON, NONE,              few_observers,     NULL,
         "Shown as `too few regions vote`. No failover would start by itself.",
         "Start the silent nodes."),
+    ROW("region is back",      SERVICE,  SOON, REGION_BACK,       region_back,       NULL,
+        "The region that a failover has left is up, but still in maintenance.", NULL),
+    ROW("alarms refused",      GROUP,    SOON, NONE,              alarms_refused,    NULL,
+        "A receiver has refused a node's last alarm, so an outage may page nobody.",
+        "Correct the key or URL, reload the node, and run {alarm_test}."),
+    ROW("message not sent",    GROUP,    SOON, NONE,              messages_refused,  NULL,
+        "A receiver didn't get its last [message](../topics/messages.md).",
+        "Correct the receiver, and run {notify_test}."),
     ROW("not ready",           SERVICE,  SOON, NOT_READY,         not_ready,         "could not be moved if its active region died now",
         "A failover would fail (alarm after `alarm.not_ready_after`, unless vetoed or "
         "paused).", NULL),
@@ -289,8 +297,9 @@ static void evaluate_row(const struct search *search, uint32_t kind, uint32_t in
     if (row->predicate != NULL) {
         concern_say(concern.sentence, "%s %s.", service_name(facts, &concern), row->predicate);
     }
-    /* A concern of level SOON rises to level NOW once its alarm has been sent to a person. */
-    if (concern.level == CONCERN_SOON && concern.alarm != ALARM_NONE && facts->is_paged != NULL &&
+    /* A concern of level SOON rises to level NOW once its alarm has woken a person. */
+    if (concern.level == CONCERN_SOON && concern.alarm != ALARM_NONE &&
+        concern.urgency == URGENCY_NOW && facts->is_paged != NULL &&
         facts->is_paged(facts->paged_context, concern.alarm, service_name(facts, &concern))) {
         concern.level = CONCERN_NOW;
     }

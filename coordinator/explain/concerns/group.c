@@ -15,6 +15,8 @@
 #include "explain/outage.h"
 
 #define CERTIFICATE_DAYS 7
+#define ELECTIONS_MS 10000 /* enough for a few elections in a row */
+#define JOINS_MS 5000      /* for one more attempt to connect to the other nodes */
 #define DAMAGE_TOLD_MS 300000
 /* An alarm about clocks is only sent once the problem has lasted this long. The wait is needed
  * because a node's report that arrives late makes that node's clock look wrong for a second. */
@@ -51,25 +53,41 @@ static void offer_script(const struct facts *facts, struct concern *concern) {
     concern_offer(concern, purpose, concern->command);
 }
 
-static bool has_leases(const struct spec *spec) {
+/* Returns UINT64_MAX if no service has a lease. */
+static uint64_t find_shortest_lease_ms(const struct spec *spec) {
+    uint64_t shortest_ms = UINT64_MAX;
     for (uint32_t s = 0; s < spec->service_count; s++) {
-        if (spec->services[s].policy.lease_ms > 0) {
-            return true;
-        }
+        uint64_t ms = spec->services[s].policy.lease_ms;
+        shortest_ms = ms > 0 && ms < shortest_ms ? ms : shortest_ms;
     }
-    return false;
+    return shortest_ms;
+}
+
+/* Returns for how long the quorum may be lost before a person is paged. When a lease has run out,
+ * its writers have stopped, so the page can't wait longer than that. */
+static uint32_t find_no_quorum_delay_ms(const struct facts *facts) {
+    uint64_t lease_ms = larger(find_shortest_lease_ms(&facts->state->spec), ELECTIONS_MS);
+    return lease_ms < facts->page_after.no_quorum_ms ? (uint32_t)lease_ms
+                                                     : facts->page_after.no_quorum_ms;
 }
 
 bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
     struct quorum quorum = facts_quorum(facts, NONE_INDEX);
     uint64_t age_ms = facts_age_ms(facts);
-    uint32_t after_ms = facts->page_after.no_quorum_ms;
+    uint32_t after_ms = find_no_quorum_delay_ms(facts);
     bool is_due = age_ms != UINT64_MAX && age_ms >= after_ms;
     if (!is_due && !facts_lacks_quorum(facts)) {
         return false;
     }
-    concern->page_after_ms = is_due ? 0 : after_ms;
+    /* A node that has just started has been without a quorum for as long as it was down. The group
+     * may be well, so such a node first tries to join. */
+    bool is_joining = facts->is_from_disk && facts->quorum_contact_ms != 0 &&
+                      facts->now_ms - facts->quorum_contact_ms <= QUORUM_RECENT_MS;
+    concern->page_after_ms = is_joining            ? facts->page_after.no_quorum_ms
+                             : !is_due             ? after_ms
+                             : facts->is_from_disk ? JOINS_MS
+                                                   : 0;
     if (age_ms == UINT64_MAX) {
         concern_say(concern->text, "since %s began", facts->node);
     } else {
@@ -91,7 +109,7 @@ bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern
                 facts_give_routes(facts) ? "and the endpoints keep their last answers"
                                          : "and this node's endpoints answer 503");
     const char *leases =
-        has_leases(&facts->state->spec)
+        find_shortest_lease_ms(&facts->state->spec) != UINT64_MAX
             ? ". Without a quorum, leases end, which stops their writers and workers"
             : "";
     concern_say(concern->text, "%s", leases);
@@ -256,6 +274,54 @@ bool concern_broken_config(const struct facts *facts, uint32_t node, struct conc
     concern_say(concern->text, "of %s can't be used: `noctuad --check-config` there says why",
                 name);
     concern_say(concern->sentence, "%s would not start again with its configuration file.", name);
+    return true;
+}
+
+/* Returns the entry of the node's report about a receiver that refuses its alarms, or NULL. */
+static const struct reach_entry *find_refusal(const struct facts *facts, uint32_t node) {
+    const struct report *report = facts_node_report(facts, node);
+    for (uint32_t i = 0; report != NULL && i < report->route_count; i++) {
+        const struct reach_entry *route = &report->routes[i];
+        if (route->kind == ROUTE_PAGES && text_starts_with(route->cause, REACH_REFUSED)) {
+            return route;
+        }
+    }
+    return NULL;
+}
+
+/* Nodes usually share their receivers, so the first node with a refusal speaks for the others. */
+bool concern_alarms_refused(const struct facts *facts, uint32_t group, struct concern *concern) {
+    (void)group;
+    const struct reach_entry *first = NULL;
+    uint32_t nodes = 0;
+    for (uint32_t n = 0; n < facts->state->node_count; n++) {
+        const struct reach_entry *refusal = find_refusal(facts, n);
+        first = first != NULL ? first : refusal;
+        nodes |= (uint32_t)(refusal != NULL) << n;
+    }
+    if (first == NULL) {
+        return false;
+    }
+    concern_say(concern->text, "on %s, by `%s`: %s. Correct that, then",
+                NODES_OF(facts->state, nodes), first->name,
+                facts->for_http ? "its answer isn't shown here" : first->cause);
+    concern_advise(concern, ADVICE(alarm_test));
+    concern_say(concern->sentence, "An outage may page nobody, because `%s` refuses alarms",
+                first->name);
+    concern_offer(concern, "Correct its key or URL, then", concern->command);
+    return true;
+}
+
+bool concern_messages_refused(const struct facts *facts, uint32_t group, struct concern *concern) {
+    (void)group;
+    if (facts->trouble_count == 0 || facts->for_http) {
+        return false;
+    }
+    const struct receiver_trouble *first = &facts->troubles[0];
+    concern_say(concern->text, "%s: %s", first->receiver, first->words);
+    concern_advise(concern, ADVICE(notify_test));
+    concern_say(concern->sentence, "The receiver %s didn't get its last message", first->receiver);
+    concern_offer(concern, "To try it", concern->command);
     return true;
 }
 

@@ -4,6 +4,7 @@ explain_concerns_sources = files(
   'early_raise.c',
   'errors.c',
   'group.c',
+  'known_outage.c',
   'moves.c',
   'outage.c',
   'runs.c',

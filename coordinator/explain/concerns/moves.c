@@ -16,6 +16,7 @@
 #include "explain/words.h"
 #include "explain/ending.h"
 #include "explain/operation.h"
+#include "explain/outage.h"
 #include "explain/promises.h"
 
 /* How long a DNS step may wait for an accepted change to reach all of the zone's name servers.
@@ -172,16 +173,23 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
     concern->region = region_left(&s->execution);
     concern->since_wall_ms = facts->wall_ms - waiting->for_ms;
     say_why_step_waits(facts, s, step, trouble, concern);
-    concern_say(concern->sentence, "The %s of %s makes no progress at step %s%s.",
-                operation_noun(s->execution.kind), s->name, step->name, trouble);
+    const struct override *pause = state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL);
+    bool is_paused = step->phase == STEP_WAITING && pause != NULL;
+    if (is_paused) {
+        concern_say(concern->sentence, "The pause by %.64s holds the %s of %s before step %s",
+                    pause->actor, operation_noun(s->execution.kind), s->name, step->name);
+        concern_offer(concern, "To go on", concern->command);
+    } else {
+        concern_say(concern->sentence, "The %s of %s makes no progress at step %s%s",
+                    operation_noun(s->execution.kind), s->name, step->name, trouble);
+        concern_offer(concern, "Next", ADVICE(explain, s->name));
+    }
     if (is_move) {
         concern_say(concern->text, ". %s", course.users);
     }
     concern_say(concern->page, "%s: the %s makes no progress, and %s: %s", s->name,
                 operation_noun(s->execution.kind),
-                step->phase == STEP_WAITING &&
-                        state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL) != NULL
-                    ? "is paused"
+                is_paused                     ? "is paused"
                 : step->kind != STEP_WRITABLE ? "Noctua keeps trying"
                 : move_may_be_replaced(s)     ? "Noctua may soon run before_switch again"
                                               : "Noctua doesn't run before_switch again",
@@ -223,6 +231,14 @@ static void say_moving(const struct facts *facts, uint32_t service, struct conce
     concern_end_sentence(concern, words, may_stop ? "To stop it" : "To follow it");
 }
 
+static bool has_left_dead_region(const struct facts *facts, uint32_t service) {
+    const struct service *s = &facts->state->services[service];
+    const struct execution *execution = &s->execution;
+    return execution->kind == EXECUTION_FAILOVER && execution->result == RESULT_DONE &&
+           execution->from != s->active && execution->from < facts->state->spec.region_count &&
+           outage_looks_down(facts, service, execution->from);
+}
+
 bool concern_moving(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
@@ -246,6 +262,19 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
     }
     say_moving(facts, service, concern);
     concern_advise(concern, ADVICE(watch, s->name));
+    /* If a planned move goes wrong, other alarms wake a person. */
+    bool is_planned = execution->kind == EXECUTION_SWITCHOVER && !execution->automatic;
+    concern->urgency = is_planned ? URGENCY_KNOW : URGENCY_NOW;
+    if (just_ended && has_left_dead_region(facts, service)) {
+        concern->news = execution->epoch;
+        concern->sentence[0] = '\0';
+        concern_say(concern->sentence, "%s has failed over to %s, and %s is still down", s->name,
+                    to, from);
+        concern_advise(concern, ADVICE(long_maintenance, from));
+        concern_offer(concern, "So that this outage doesn't wake you again", concern->command);
+        concern_begin_page(concern);
+        return true;
+    }
     char result[NAME_SIZE];
     (void)snprintf(result, sizeof result, " (%s)", execution_result_text(execution->result));
     concern_say(concern->page, "%s %s to %s%s: %s. It began at %s", s->name,

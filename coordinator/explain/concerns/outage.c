@@ -40,6 +40,9 @@
 /* The page about a countdown waits for at most its confirm window divided by this number. */
 #define COUNTDOWN_PAGE_DIVISOR 4
 
+/* Most outages of a crash loop end earlier than this before their move. */
+#define IMMINENT_MS 10000
+
 /* The values of concern->outlook. A countdown adds its destination and its kind to the last. */
 enum {
     OUTLOOK_STAYS,
@@ -233,6 +236,7 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
         }
         concern->outlook = OUTLOOK_COUNTDOWN + 2 * countdown.to + concern->announces;
         concern->moves_wall_ms = facts->wall_ms + countdown.soonest_ms;
+        concern->is_imminent = concern->announces && countdown.soonest_ms <= IMMINENT_MS;
         /* A page may be read minutes after it was sent. */
         if (countdown.event == COUNTDOWN_MOVES && countdown.soonest_ms > 0) {
             concern_say(details, ". It can be stopped until %s", CLOCK_OF(concern->moves_wall_ms));

@@ -28,7 +28,13 @@ concern_test concern_standby_errors;
 concern_test concern_no_quorum, concern_halted, concern_recovered, concern_state_damaged,
     concern_clocks, concern_certificate, concern_misconfigured, concern_few_observers,
     concern_pause_forgotten, concern_veto, concern_pause, concern_maintenance,
-    concern_certificate_files, concern_older_crl, concern_broken_config, concern_restart_needed;
+    concern_certificate_files, concern_older_crl, concern_broken_config, concern_restart_needed,
+    concern_alarms_refused, concern_messages_refused;
+/* known_outage.c */
+concern_test concern_region_back;
+/* Returns whether the service isn't ready only because of a region whose outage a person has
+ * acknowledged with a maintenance. `failing` lists the rows of `ready` that fail. */
+bool concern_outage_is_known(const struct facts *facts, uint32_t service, const char *failing);
 /* moves.c */
 concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving;
 /* turns.c */

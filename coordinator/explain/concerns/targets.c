@@ -324,8 +324,15 @@ bool concern_not_ready(const struct facts *facts, uint32_t service, struct conce
     } else {
         concern_say(concern->text, "a failover would not work now (failing: %s)", why);
     }
-    concern_advise(concern, ADVICE(ready, facts->state->services[service].name));
-    if (state->services[service].execution.kind == EXECUTION_FAILOVER && dead < standbys) {
+    const struct execution *last = &state->services[service].execution;
+    concern_advise(concern, ADVICE(ready, state->services[service].name));
+    if (concern_outage_is_known(facts, service, why)) {
+        concern->urgency = URGENCY_KNOW;
+    } else if (last->kind == EXECUTION_FAILOVER && dead == standbys && last->from != last->to) {
+        concern_say(concern->text, ". To say that you know, so that it wakes nobody");
+        concern_advise(concern, ADVICE(long_maintenance, region_name(state, last->from)));
+    }
+    if (last->kind == EXECUTION_FAILOVER && dead < standbys) {
         (void)databases_advise_way_back(facts, service, concern->command);
     }
     return true;

@@ -53,7 +53,7 @@ static void fill_proof(const struct outage_record *outage, json_t *row) {
     static const char *const words[OUTAGE_PROOF_COUNT] = {
         [OUTAGE_PROOF_NAME_SERVERS] = "name servers", [OUTAGE_PROOF_REQUEST] = "request"};
     const char *by = words[outage->proof];
-    bool has_end = outage->ended_wall_ms != 0 && !outage->was_released;
+    bool has_end = outage->ended_wall_ms != 0 && !outage->was_released && !outage->of_quorum;
     document_set(row, "verified", has_end ? document_bool(by != NULL) : NULL);
     document_set(row, "verified_by", document_text(by));
 }
@@ -73,7 +73,10 @@ static json_t *outage_row(const struct facts *facts, const struct outage_record 
     json_t *row = json_object();
     document_set(row, "service", document_text(outage->service));
     document_set(row, "region", document_text(outage->region));
-    document_set(row, "cause", document_text(outage->of_errors ? "errors" : "down"));
+    document_set(row, "cause",
+                 document_text(outage->of_quorum   ? "no quorum"
+                               : outage->of_errors ? "errors"
+                                                   : "down"));
     document_set(row, "began_at", document_time(outage->began_wall_ms));
     document_set(row, "began_unseen", document_bool(outage->began_unseen));
     document_set(row, "false_alarm", document_bool(is_false_alarm(outage)));

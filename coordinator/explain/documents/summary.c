@@ -13,6 +13,7 @@
 #include "explain/course.h"
 #include "explain/group.h"
 #include "explain/outage.h"
+#include "explain/users.h"
 #include "explain/words.h"
 
 /* The summary at the top of `status` names at most this many services that need attention. */
@@ -26,6 +27,7 @@ struct summary {
     /* For each service, whether it has a concern that needs attention at once (level
      * CONCERN_NOW). */
     bool is_urgent[SERVICE_MAX];
+    uint64_t alarms[SERVICE_MAX]; /* of each service's concerns, as bits */
 };
 
 /* Ranks a concern by its importance. The sentence of the concern with the highest rank becomes the
@@ -53,6 +55,9 @@ static void note_concern(struct summary *summary, const struct concern *concern)
         concern_rank(facts, concern) > concern_rank(facts, &summary->first)) {
         summary->first = *concern;
         summary->has_first = true;
+    }
+    if (concern->service != NONE_INDEX) {
+        summary->alarms[concern->service] |= ALARM_BIT(concern->alarm);
     }
     if (concern->level == CONCERN_NOW && concern->service != NONE_INDEX) {
         summary->is_urgent[concern->service] = true;
@@ -174,9 +179,8 @@ static void say_open_move(const struct facts *facts, uint32_t service, char text
     }
 }
 
-/* Writes the sentences that stand before that of the most important concern. `only` is a service,
- * or NONE_INDEX for all. */
-static void say_opening(struct summary *summary, uint32_t only, char text[OPENING_SIZE]) {
+/* `only` is a service, or NONE_INDEX for all. */
+static void say_background(struct summary *summary, uint32_t only, char text[OPENING_SIZE]) {
     if (summary->has_first && summary->first.alarm == ALARM_NO_QUORUM) {
         say_outages(summary->facts, only, text);
         return;
@@ -191,6 +195,19 @@ static void say_opening(struct summary *summary, uint32_t only, char text[OPENIN
                       text);
     }
     say_all_urgent(summary, text);
+}
+
+/* Writes the sentences that stand before that of the most important concern. They begin with what
+ * users get, unless nothing has happened that could worry a person. */
+static void say_opening(struct summary *summary, uint32_t only, char text[OPENING_SIZE]) {
+    char background[OPENING_SIZE] = "";
+    say_background(summary, only, background);
+    const struct concern *first = &summary->first;
+    if (background[0] != '\0' ||
+        (summary->has_first && (first->level == CONCERN_NOW || first->alarm != ALARM_NONE))) {
+        users_say(summary->facts, only, summary->alarms, text, OPENING_SIZE);
+    }
+    (void)text_append(text, OPENING_SIZE, "%s", background);
 }
 
 /* Removes the blank at the opening's end if no sentence follows. */

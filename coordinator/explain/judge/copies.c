@@ -15,6 +15,8 @@
 #include "explain/open_facts.h"
 #include "explain/words.h"
 
+#define COPIES_START_MS 60000 /* most copies are ready by then */
+
 /* For this long after a move, Noctua warns if an autoscaler runs fewer copies than the move asked
  * for. After this time, Noctua assumes that the autoscaler is only reacting to low load, and stops
  * warning. But it keeps warning if the autoscaler's maximum is below the number that the move asked
@@ -168,6 +170,17 @@ static bool raise_was_set_back(const struct facts *facts, uint32_t service, uint
     return true;
 }
 
+/* A failover needn't wait for all copies. Returns how long the page about the missing ones waits
+ * while they are still starting. */
+static uint32_t find_start_delay_ms(const struct state *state, uint32_t service,
+                                    uint32_t capacity) {
+    uint32_t step = find_raising_step(state, service, capacity);
+    uint64_t within_ms = state->spec.services[service].capacity[capacity].ready_within_ms;
+    bool are_starting =
+        step != NONE_INDEX && !step_is_ended(state->services[service].execution.steps[step].phase);
+    return !are_starting ? 0 : within_ms < COPIES_START_MS ? (uint32_t)within_ms : COPIES_START_MS;
+}
+
 bool concern_capacity(const struct facts *facts, uint32_t service, struct concern *concern) {
     if (facts->copies == NULL) {
         return false;
@@ -184,6 +197,7 @@ bool concern_capacity(const struct facts *facts, uint32_t service, struct concer
                         region_name(state, s->active), spec->capacity[c].name,
                         why[0] == '\0' ? "" : ": ", why);
             concern_advise(concern, ADVICE(capacity, s->name));
+            concern->page_after_ms = find_start_delay_ms(state, service, c);
             return true;
         }
     }

@@ -29,5 +29,6 @@ explain_judge_sources = files(
   'set_forced.c',
   'set_writes.c',
   'target_advice.c',
+  'users.c',
   'waiting_steps.c',
 )

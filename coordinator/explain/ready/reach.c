@@ -128,7 +128,8 @@ static void add_nodes_without_pager(struct ready *ready) {
     bool is_observed = ready->facts->state->spec.services[ready->service].mode == MODE_OBSERVE;
     if (silent != 0 && (paging != 0 || !is_observed)) {
         ready_warn(ready, "pages", "every node",
-                   "%s can't page: set `alarm.pagerduty` or `alarm.url` in noctuad.yaml there",
+                   "%s can't page: set `alarm.pagerduty`, `alarm.slack` or `alarm.url` in "
+                   "noctuad.yaml there",
                    NODES_OF(ready->facts->state, silent));
     }
 }

@@ -169,8 +169,8 @@ PLACES = {
     "`notify:` of a service": [f"{SERVICE} notify"],
     "`notify: NAME:`": ["notify team"],
 }
-# The first keys of other programs' YAML, which is only parsed: Kubernetes, Argo CD, MongoDB and octoDNS.
-FOREIGN_KEYS = {"livenessProbe", "readinessProbe", "spec", "w", "tags", "processors"}
+# The first keys of other programs' YAML, which is only parsed: Kubernetes, Argo CD, MongoDB, octoDNS and Patroni.
+FOREIGN_KEYS = {"livenessProbe", "readinessProbe", "spec", "w", "tags", "processors", "postgresql"}
 
 
 def child(node, key):

@@ -404,6 +404,16 @@ def test_a_running_node_is_not_replaced_by_a_faulty_one(own_network, desk):
         assert "n1 is out of the group" in desk.ctl(*replace, "60")
 
 
+@pytest.mark.parametrize("key, is_odd", [
+    ("\ufeff\u201c%s\u201d\u200b\u00a0\r\n" % ("a1" * 16), False), ("u+AbCdEf", True)])
+def test_init_cleans_a_pasted_key_and_doubts_an_odd_one(desk, key, is_odd):
+    (desk.home / "key").write_text(key)
+    (desk.home / "chat").write_text("'https://hooks.example/T1'\n")
+    assert ("32 letters" in desk.init("--pagerduty=key", "--slack=chat")) == is_odd
+    assert desk.config("n1")["alarm"] == {"pagerduty": "file:pagerduty", "slack": "file:slack"}
+    assert "warning" not in desk.install("n1", desk.bundle("n1", "n1"))
+
+
 def test_init_takes_receivers_also_for_a_node_beside_a_lost_group(desk):
     for name, text in {"key": "0123456789abcdef0123456789abcdef\n", "url": "https://monitor.example/ping"}.items():
         (desk.home / name).write_text(text)

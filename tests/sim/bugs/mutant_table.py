@@ -33,6 +33,12 @@ MUTANTS |= {
         [("coordinator/explain/judge/databases.c", "        if (there->role != DATABASE_PRIMARY || (must", "        if (false && (must")],
         options=("--nights", "--with", "databases"),
     ),
+    "always-served": Mutant(
+        "each page says that users are served",
+        ["a page says what users get"],
+        [("coordinator/explain/judge/users.c", "predicates[worst]);", "predicates[USERS_SERVED]);")],
+        options=("--nights",),
+    ),
     "never-decides": Mutant(
         "a dead region is suspected, and never left",
         ["a failure is followed by a move (22)"],

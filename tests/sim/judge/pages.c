@@ -136,6 +136,9 @@ static void receive(struct sim_pages *pages, const struct sim_node *node, const 
             text_of(body, "summary"));
     if (begins) {
         note_beginning(received, node, text_of(body, "summary"));
+        if (text_equal(received->service, world_services[0])) {
+            score_hear_page(sim, text_of(body, "summary"));
+        }
     } else {
         note_end(received, sim->now_us);
     }

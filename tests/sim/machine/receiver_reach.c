@@ -12,6 +12,8 @@ struct receiver_reach *receiver_reach_create(const struct poller_options *option
     return poller_create(sizeof(struct poller), &ops, options);
 }
 
-void receiver_reach_add_to_report(struct receiver_reach *routes, struct report *report) {
+void receiver_reach_add_to_report(struct receiver_reach *routes, const struct pager *pager,
+                                  struct report *report) {
+    (void)pager;
     (void)routes, (void)report;
 }

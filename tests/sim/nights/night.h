@@ -89,6 +89,7 @@ struct sim_night {
     uint32_t restart_s; /* of the new region's application; 0: none */
 
     /* How it is now: */
+    bool is_scored, has_had_wrong_check;
     struct night_region regions[WORLD_SERVING_MAX];
     uint32_t following_percent;
     uint32_t users;   /* bits of the regions that DNS names */

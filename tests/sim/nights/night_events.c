@@ -246,6 +246,7 @@ static void change_dependency(struct sim *sim, const struct night_event *event) 
 static void change_checks(struct sim *sim, enum night_wrong_check how) {
     static const char *const words[] = {"right again", "wrong at home", "wrong everywhere"};
     for (uint32_t r = 0; r < WORLD_SERVING_MAX; r++) {
+        sim->night.has_had_wrong_check = true;
         sim->night.regions[r].has_wrong_check =
             how == CHECK_WRONG_EVERYWHERE || (how == CHECK_WRONG_AT_HOME && r == NIGHT_HOME);
     }

@@ -41,6 +41,7 @@ void score_begin(struct sim *sim) {
     const struct spec_service *spec = &state->spec.services[0];
     memset(&score, 0, offsetof(struct score, samples));
     score.sim = sim;
+    sim->night.is_scored = true;
     score.begin_us = sim->now_us + SCORE_SAMPLE_US;
     score.confirm = SAMPLES(sim->confirm_ms / 1000);
     score.notice = (uint32_t)(truth_notice_us(sim, state, 0) / SCORE_SAMPLE_US) + 1;
@@ -267,6 +268,14 @@ void score_take_sample(struct sim *sim) {
     tell_users(sim, sample);
     tell_alarms(sim, sample);
     score.count++;
+}
+
+void score_hear_page(const struct sim *sim, const char *page) {
+    bool is_sampling = sim->night.is_scored && score.count > 0 &&
+                       sim->now_us <= score.begin_us + score.count * SCORE_SAMPLE_US;
+    if (is_sampling) {
+        score_judge_claim(&score, page);
+    }
 }
 
 bool score_serves_all(void) {

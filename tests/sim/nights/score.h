@@ -67,6 +67,8 @@ struct score_counts {
 
 void score_begin(struct sim *sim);
 void score_take_sample(struct sim *sim);
+/* A page about the night's service has arrived. */
+void score_hear_page(const struct sim *sim, const char *page);
 /* Whether all users have been served for the last 20 s. */
 bool score_serves_all(void);
 /* After the last event: whether the night has been steady for long enough, or never will be. */

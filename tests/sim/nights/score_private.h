@@ -110,6 +110,10 @@ uint32_t score_final_health(const struct score *score, uint32_t region);
 /* Whether anybody with Noctua's means could serve the zone's users there at the end. */
 bool score_is_open(const struct score *score, uint32_t zone, uint32_t region);
 
+/* --- score_claims.c --- */
+
+void score_judge_claim(const struct score *score, const char *page);
+
 /* --- score_writes.c --- */
 
 void score_judge_writes(struct score *score);

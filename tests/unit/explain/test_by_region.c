@@ -147,7 +147,8 @@ TEST(test_without_a_quorum, SHOWN) {
     expect_null("concerns.4.command_for_all");
     facts.quorum_contact_ms = facts.now_ms - 20000;
     keep(document_status(&facts));
-    expect_text("summary", "us-east-1 looks down. n3 has no quorum, so nothing can move. Start the "
+    expect_text("summary", "Users may be affected. us-east-1 looks down. n3 has no quorum, so "
+                           "nothing can move. Start the "
                            "silent nodes: n1, n2. If users can't wait: noctuactl plan SERVICE "
                            "--shell");
     expect_number("concerns.4.alike", 1); /* the pause makes no difference now */

@@ -165,8 +165,8 @@ TEST(test_the_summary_after_a_failover_says_only_what_happened, SHOWN) {
     (void)group_run(&group, EVERYBODY & ~1u, east_down, 10, 1000, NULL);
     show(document_status, LEADER_PLACE);
     expect_text("concerns.0.word", "too few observers");
-    expect_text("summary",
-                "nocturnal failed over 10s ago to us-west-2, and us-east-1 is still down.");
+    expect_text("summary", "Users are served. nocturnal failed over 10s ago to us-west-2, and "
+                           "us-east-1 is still down.");
 }
 
 TEST(test_a_standby_in_maintenance_is_named_as_the_obstacle, SHOWN) {

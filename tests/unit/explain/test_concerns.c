@@ -283,8 +283,9 @@ TEST(test_sentences_come_with_their_parts, SHOWN) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     show_status(LEADER_PLACE);
     expect_null("services.0.next.action");
-    expect_text("summary_parts.statement", "nocturnal is moving from us-east-1 to us-west-2, and "
-                                           "serves all users there in about 62s.");
+    expect_text("summary_parts.statement",
+                "Users are served. nocturnal is moving from us-east-1 to us-west-2, and "
+                "serves all users there in about 62s.");
     expect_text("summary_parts.purpose", "To stop it");
     expect_text("concerns.0.sentence_parts.command", "noctuactl cancel nocturnal --reason \"...\"");
     explain();
@@ -589,6 +590,28 @@ TEST(test_runs, SHOWN) {
     group.wall_ms += 3600000;
     show_status(0);
     expect_concerns(NULL, 0);
+}
+
+static void keep_delay(void *context, const struct concern *concern) {
+    *(uint32_t *)context = concern->page_after_ms;
+}
+
+static uint32_t delay_of_no_quorum(const struct facts *facts) {
+    uint32_t delay_ms = UINT32_MAX;
+    concerns_of_alarms(facts, ALARM_BIT(ALARM_NO_QUORUM), keep_delay, &delay_ms);
+    return delay_ms;
+}
+
+TEST(test_a_node_that_has_just_started_first_tries_to_join, SHOWN) {
+    struct facts facts;
+    scene_facts(&group, 0, &facts);
+    facts.page_after.no_quorum_ms = 60000;
+    facts.is_from_disk = true;
+    facts.disk_age_ms = 79000;
+    facts.quorum_contact_ms = 0;
+    assert_int_equal(delay_of_no_quorum(&facts), 5000);
+    facts.quorum_contact_ms = facts.now_ms; /* it hears the leader, and is catching up */
+    assert_int_equal(delay_of_no_quorum(&facts), 60000);
 }
 
 TEST(test_without_a_quorum_no_command_is_offered_that_needs_one, SHOWN) {

@@ -52,7 +52,8 @@ TEST(test_a_runbook_that_hangs_pages_after_a_minute, SHOWN) {
     stalled_ms = COURSE_STALLED_MS;
     expect_alarms(HELP);
     expect_status("SWITCH WAITS",
-                  "The move of nocturnal to us-west-2 waits: runbook prepare is at step 1 of 2. "
+                  "Users seem to get no service. The move of nocturnal to us-west-2 waits: runbook "
+                  "prepare is at step 1 of 2. "
                   "Users are in us-east-1, which is down; no region has the lease; before_switch "
                   "may have made us-west-2 writable. If the runbook hasn't ended by 22:23:54 UTC "
                   "(in 10 minutes), the "
@@ -80,7 +81,8 @@ TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
     begin_step(STEP_CAPACITY);
     assert_int_equal(course_progress(group.state, 0), 0);
     expect_status("moving",
-                  "nocturnal is moving from us-east-1 to us-west-2, and serves all users there in "
+                  "Users are served. nocturnal is moving from us-east-1 to us-west-2, and serves "
+                  "all users there in "
                   "about 68s, plus the time for copies to start. The move waits: us-west-2 has too "
                   "few copies ready. Users are in us-east-1, which is up and has the lease. The "
                   "cut-over begins when us-west-2 is ready. If ready_within is over first, the "
@@ -112,7 +114,8 @@ TEST(test_a_pause_inside_the_runbook, SHOWN) {
     tell_of_program(RUN_STEP_DONE);
     stalled_ms = COURSE_STALLED_MS;
     expect_status("SWITCH WAITS",
-                  "The move of nocturnal to us-west-2 waits: alice paused moves. Users are in "
+                  "Users can't write. The move of nocturnal to us-west-2 waits: alice paused "
+                  "moves. Users are in "
                   "us-east-1, which is up; no region has the lease; before_switch may have made "
                   "us-west-2 writable. After the pause, runbook prepare goes on with step 2 of 2. "
                   "To go on: noctuactl resume nocturnal");
@@ -126,15 +129,16 @@ TEST(test_at_level_4_a_switchover_waits_and_is_ended, SHOWN) {
     begin_switchover(STEP_SWITCH);
     pass(west_down, 5);
     expect_alarms(HELP);
-    expect_status(
-        "SWITCH WAITS",
-        "The move of nocturnal to us-west-2 waits: us-west-2 is down. Users are in us-east-1, "
-        "which is up; no region has the lease. The move goes on when us-west-2 is up. "
-        "The choices: noctuactl explain nocturnal");
+    expect_status("SWITCH WAITS",
+                  "Users can't write. The move of nocturnal to us-west-2 waits: us-west-2 is down. "
+                  "Users are in us-east-1, "
+                  "which is up; no region has the lease. The move goes on when us-west-2 is up. "
+                  "The choices: noctuactl explain nocturnal");
     pass(west_down, 30);
     expect_alarms(TURNED);
     expect_status("MOVE ENDED",
-                  "nocturnal: us-west-2 could not take the users, so Noctua ended the switchover; "
+                  "Users are served. nocturnal: us-west-2 could not take the users, so Noctua "
+                  "ended the switchover; "
                   "nothing was promoted. Users are in us-east-1, which is up and has the lease. "
                   "The details: noctuactl history nocturnal");
     expect_ending("ended");
@@ -150,10 +154,11 @@ TEST(test_a_switchover_that_has_taken_only_the_lease_is_ended_at_once, SHOWN) {
     begin_switchover(STEP_SWITCH);
     pass(west_down, 2);
     expect_alarms(TURNED);
-    expect_status("MOVE ENDED",
-                  "nocturnal: us-west-2 was down, so Noctua ended the switchover; "
-                  "nothing was promoted. Users are in us-east-1, which is up and has the lease. "
-                  "The details: noctuactl history nocturnal");
+    expect_status(
+        "MOVE ENDED",
+        "Users are served. nocturnal: us-west-2 was down, so Noctua ended the switchover; "
+        "nothing was promoted. Users are in us-east-1, which is up and has the lease. "
+        "The details: noctuactl history nocturnal");
     expect_ending("ended");
     pass(all_up, 300);
     expect_alarms(0);
@@ -232,7 +237,8 @@ TEST(test_an_undo_asks_nobody_to_mend_the_service, SHOWN) {
     expect_alarms(TURNED);
     expect_status(
         "MOVE UNDONE",
-        "nocturnal: us-west-2 was down, so Noctua began epoch 3 to undo the switchover, back to "
+        "Users can't write. nocturnal: us-west-2 was down, so Noctua began epoch 3 to undo the "
+        "switchover, back to "
         "us-east-1. Epoch 3 is under way: a stopped program of runbook prepare may still run on "
         "n3. Users are in us-east-1, which is up; no region has the lease; its store may be "
         "read-only until before_switch has ended. The runbook goes on "
@@ -242,7 +248,8 @@ TEST(test_an_undo_asks_nobody_to_mend_the_service, SHOWN) {
     group_carry_out(&group);
     expect_alarms(TURNED);
     expect_status("MOVE UNDONE",
-                  "nocturnal: us-west-2 was down, so Noctua began epoch 3 to undo the switchover, "
+                  "Users are served. nocturnal: us-west-2 was down, so Noctua began epoch 3 to "
+                  "undo the switchover, "
                   "back to us-east-1. Users are in us-east-1, which is up and has the lease. Epoch "
                   "3 is over (done). The details: noctuactl history nocturnal");
     expect_ending("undone");
@@ -255,7 +262,8 @@ TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
     pass(west_down, 155);
     expect_alarms(HELP | ALARM_BIT(ALARM_APPROVAL_WANTED));
     expect_status("WAITS FOR APPROVAL",
-                  "The move of nocturnal to us-west-2 waits: us-west-2 is down. Users are in "
+                  "Users can't write. The move of nocturnal to us-west-2 waits: us-west-2 is down. "
+                  "Users are in "
                   "us-east-1, which is up; no region has the lease; before_switch may have made "
                   "us-west-2 writable. Noctua undoes the move, back to us-east-1, when you "
                   "approve. To approve: noctuactl approve nocturnal --to us-east-1");
@@ -266,7 +274,8 @@ TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
     expect_alarms(HELP | ALARM_BIT(ALARM_BLOCKED));
     expect_status(
         "BLOCKED",
-        "The move of nocturnal to us-west-2 waits: us-west-2 is down, and alice vetoed moves. "
+        "Users can't write. The move of nocturnal to us-west-2 waits: us-west-2 is down, and alice "
+        "vetoed moves. "
         "Users are in us-east-1, which is up; no region has the lease; before_switch may have made "
         "us-west-2 writable. Noctua undoes the move, back to us-east-1, as soon as nothing blocks "
         "that"
@@ -285,10 +294,11 @@ TEST(test_a_redirection, SHOWN) {
     pass(only_north, 30);
     group_carry_out(&group);
     expect_alarms(TURNED);
-    expect_status("MOVE REDIRECTED",
-                  "nocturnal: us-west-2 was down, so Noctua redirected the failover to "
-                  "ca-central-1, as epoch 3. Users are in ca-central-1, which is up and has the "
-                  "lease. Epoch 3 is over (done). The details: noctuactl history nocturnal");
+    expect_status(
+        "MOVE REDIRECTED",
+        "Users are served. nocturnal: us-west-2 was down, so Noctua redirected the failover to "
+        "ca-central-1, as epoch 3. Users are in ca-central-1, which is up and has the "
+        "lease. Epoch 3 is over (done). The details: noctuactl history nocturnal");
     expect_ending("redirected");
 }
 
@@ -330,9 +340,11 @@ TEST(test_at_level_4_records_wait_and_give_way, SHOWN) {
     begin_switchover(STEP_DNS);
     pass(west_down, 8);
     expect_alarms(HELP);
-    expect_status("SUSPECT", "us-west-2 is down, and users are still in us-east-1. nocturnal "
-                             "moves to us-east-1 in 23s, and serves all users in about 91s. "
-                             "To stop it: noctuactl veto nocturnal --for 30m --reason \"...\"");
+    expect_status(
+        "SUSPECT",
+        "Users can't write. us-west-2 is down, and users are still in us-east-1. nocturnal "
+        "moves to us-east-1 in 23s, and serves all users in about 91s. "
+        "To stop it: noctuactl veto nocturnal --for 30m --reason \"...\"");
     expect_text("concerns.1.word", "RECORDS WAIT");
     expect_text("concerns.1.text",
                 "the move to us-west-2 waits: us-west-2 is down. Users are in us-east-1, which is "
@@ -493,7 +505,8 @@ TEST(test_released_records_do_not_play_down_a_later_outage, SHOWN) {
     assert_int_equal(group_choice(&group, COMMAND_RELEASE, "dns"), CORE_OK);
     pass(west_down, 8);
     show(document_status, LEADER_PLACE);
-    assert_true(text_starts_with(json_string_value(at("summary")), "us-west-2 is down. "));
+    assert_true(text_starts_with(json_string_value(at("summary")),
+                                 "Users seem to get no service. us-west-2 is down. "));
 }
 
 TEST(test_a_move_below_level_4, SHOWN) {

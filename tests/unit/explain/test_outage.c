@@ -81,7 +81,8 @@ TEST(test_the_wait_for_down_goes_on_during_a_window, SHOWN) {
 TEST(test_the_window_runs, SHOWN) {
     let_east_die(12000);
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT));
-    expect_text("summary", "us-east-1 is down. nocturnal moves to us-west-2 in 18s, and serves "
+    expect_text("summary", "Users seem to get no service. us-east-1 is down. nocturnal moves to "
+                           "us-west-2 in 18s, and serves "
                            "all users in about 80s. To stop it: "
                            "noctuactl veto nocturnal --for 30m --reason \"...\"");
     expect_text("level", "now");
@@ -126,9 +127,9 @@ TEST(test_the_witness_is_away, SHOWN) {
     pass_seconds(WITHOUT_WITNESS, east_down, 40);
     expect_alarms(EAST, ALARM_BIT(ALARM_DOWN));
     expect_text("services.0.state", "looks-down");
-    expect_text("summary",
-                "us-east-1 looks down. nocturnal does not move by itself: a move needs the votes "
-                "of 2 other regions and has 1, n3 doesn't vote. To move it: " FAILOVER);
+    expect_text("summary", "Users seem to get no service. us-east-1 looks down. nocturnal does not "
+                           "move by itself: a move needs the votes "
+                           "of 2 other regions and has 1, n3 doesn't vote. To move it: " FAILOVER);
     explain();
     expect_text("headline",
                 "NOT MOVED: us-east-1 looks down, but no countdown to a failover has begun");

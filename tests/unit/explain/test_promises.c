@@ -163,17 +163,20 @@ TEST(test_status_counts_the_ttl_down_after_a_move, PROMISED) {
 TEST(test_the_countdown, PROMISED) {
     let_east_die(12000);
     expect_promise("about 90s");
-    expect_text("summary_parts.statement",
-                "us-east-1 is down. nocturnal moves to us-west-2 in 18s, "
-                "and serves all users in about 90s.");
+    expect_text(
+        "summary_parts.statement",
+        "Users seem to get no service. us-east-1 is down. nocturnal moves to us-west-2 in 18s, "
+        "and serves all users in about 90s.");
     set_mode(MODE_ADVISE);
     expect_promise("about 90s, plus the time for approval");
-    expect_text("summary",
-                "us-east-1 is down. nocturnal asks, in 18s, for approval to move to us-west-2.");
+    expect_text("summary", "Users seem to get no service. us-east-1 is down. nocturnal asks, in "
+                           "18s, for approval to move to us-west-2.");
     (void)group_run(&group, WITHOUT_EAST, east_down, 60, 1000, NULL);
     expect_promise("about 72s, plus the time for approval");
-    expect_text("summary_parts.statement", "us-east-1 is down. nocturnal moves when you approve, "
-                                           "and then serves all users in about 72s.");
+    expect_text(
+        "summary_parts.statement",
+        "Users seem to get no service. us-east-1 is down. nocturnal moves when you approve, "
+        "and then serves all users in about 72s.");
 }
 
 TEST(test_the_start_of_copies_is_known_from_earlier_moves, PROMISED) {

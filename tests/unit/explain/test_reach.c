@@ -126,11 +126,12 @@ TEST(test_ready_warns_of_a_worse_or_untold_move, SHOWN) {
     }
     group.reports[WEST]->pages = false;
     lose_route(EU, ROUTE_PAGES, NONE_INDEX);
-    expect_doubts("warning reach: n2, n3 can't use kubernetes in a region: no route\n"
-                  "warning messages: n2, n3 can't use receiver ops: no route\n"
-                  "warning pages: n3 can't use alarm.url: no route\n"
-                  "warning pages: n2 can't page: set `alarm.pagerduty` or `alarm.url` in "
-                  "noctuad.yaml there\n");
+    expect_doubts(
+        "warning reach: n2, n3 can't use kubernetes in a region: no route\n"
+        "warning messages: n2, n3 can't use receiver ops: no route\n"
+        "warning pages: n3 can't use alarm.url: no route\n"
+        "warning pages: n2 can't page: set `alarm.pagerduty`, `alarm.slack` or `alarm.url` in "
+        "noctuad.yaml there\n");
 }
 
 TEST(test_ready_is_quiet_about_new_and_older_nodes, SHOWN) {

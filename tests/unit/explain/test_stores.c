@@ -52,7 +52,8 @@ TEST(test_a_store_that_may_be_writable, SHOWN) {
     group_carry_out(&group);
     expect_alarms(ALARM_BIT(ALARM_STORE_WRITABLE));
     expect_status("STORE WRITABLE",
-                  "nocturnal failed over 0s ago to us-west-2, and us-east-1 is still down. "
+                  "Users may be affected. nocturnal failed over 0s ago to us-west-2, and us-east-1 "
+                  "is still down. "
                   "nocturnal: before_switch may have left the store writable in us-east-1, and the "
                   "active region is us-west-2. Runbook prepare must succeed from us-east-1 to "
                   "us-west-2, while us-east-1 stays up. If it restarts the application, users will "

@@ -32,11 +32,14 @@ static struct scene {
     struct {
         http_response_cb on_response;
         void *context;
-        bool begins;
+        bool begins, is_chat;
     } calls[CAUSE_MAX];
     size_t call_count;
-    char got[4096]; /* "+down/shop -down/shop " */
-    json_t *last;   /* beginning */
+    char got[4096];            /* "+down/shop -down/shop " */
+    char chat[1024];           /* "[URGENT] [resolved] " */
+    bool is_open[ALARM_COUNT]; /* for tests with one service */
+    unsigned wake_count;       /* of urgent incidents that have opened */
+    json_t *last;              /* beginning */
 } scene;
 
 /* --- http/client.h --- */
@@ -47,16 +50,38 @@ struct http_client *http_client_create(uv_loop_t *loop, const struct clock *cloc
     return NULL;
 }
 
+static enum alarm find_alarm(const char *word) {
+    enum alarm alarm = ALARM_NONE + 1;
+    while (!text_equal(alarm_word(alarm), word)) {
+        alarm++;
+    }
+    return alarm;
+}
+
 void http_client_send(struct http_client *http, const struct http_request *request,
                       http_response_cb on_response, void *context) {
     (void)http;
     json_t *body = json_loadb(request->body, request->body_size_bytes, 0, NULL);
+    const char *chat = json_string_value(json_object_get(body, "text"));
+    if (chat != NULL) {
+        (void)TEXT_APPEND(scene.chat, "%.*s ", (int)strcspn(chat, "]") + 1, chat);
+        json_decref(body);
+        scene.calls[scene.call_count].is_chat = true;
+        scene.calls[scene.call_count].on_response = on_response;
+        scene.calls[scene.call_count++].context = context;
+        return;
+    }
     bool begins = text_equal(json_string_value(json_object_get(body, "action")), "trigger");
     size_t used = strlen(scene.got);
     if (scene.answer.sent) {
         (void)snprintf(scene.got + used, sizeof scene.got - used, "%c%s ", begins ? '+' : '-',
                        json_string_value(json_object_get(body, "key")) + strlen("test/"));
     }
+    bool *is_open = &scene.is_open[find_alarm(json_string_value(json_object_get(body, "alarm")))];
+    scene.wake_count += begins && !*is_open &&
+                        text_equal(json_string_value(json_object_get(body, "urgency")), "now");
+    *is_open = begins;
+    scene.calls[scene.call_count].is_chat = false;
     json_decref(begins ? scene.last : body);
     scene.last = begins ? body : scene.last;
     scene.calls[scene.call_count].begins = begins;
@@ -99,7 +124,11 @@ static inline void pass(uint64_t ms) {
         for (size_t i = 0; i < scene.call_count; i++) {
             static const struct http_response failure = {.sent = true, .status = 503};
             bool fails = scene.fails_ends && !scene.calls[i].begins;
-            scene.calls[i].on_response(scene.calls[i].context, fails ? &failure : &scene.answer);
+            static const struct http_response ok = {
+                .sent = true, .status = 200, .body = "ok", .body_size_bytes = 2};
+            scene.calls[i].on_response(scene.calls[i].context, scene.calls[i].is_chat ? &ok
+                                                               : fails                ? &failure
+                                                                       : &scene.answer);
         }
         scene.call_count = 0;
     }

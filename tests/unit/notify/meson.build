@@ -21,6 +21,12 @@ test(
 )
 
 test(
+  'notify-urgency',
+  executable('test-notify-urgency', 'test_urgency.c', dependencies: [notify_dep, cmocka_dep]),
+  suite: 'unit',
+)
+
+test(
   'notify-incident_saver',
   executable(
     'test-notify-incident_saver',

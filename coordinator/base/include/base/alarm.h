@@ -22,6 +22,19 @@ enum alarm_judge {
     ALARM_BY_ONE     /* the alarm is about one node, and only that node knows */
 };
 
+/* When a person must act on an alarm. The most urgent value comes first. */
+enum urgency {
+    URGENCY_NOW,
+    URGENCY_SOON, /* by day */
+    URGENCY_KNOW, /* not at all */
+    URGENCY_COUNT
+};
+
+/* Returns "now", "soon" or "know". */
+static inline const char *urgency_word(enum urgency urgency) {
+    return urgency == URGENCY_NOW ? "now" : urgency == URGENCY_SOON ? "soon" : "know";
+}
+
 /* These functions return the columns of alarms.def. `alarm` must not be ALARM_NONE. */
 const char *alarm_word(enum alarm alarm);
 const char *alarm_doc(enum alarm alarm);

@@ -4,10 +4,15 @@
  *     noctua-incidents 1
  *     blocked shop holds told told
  *     suspect region:us-east-1 ends maybe untold
- *     no_quorum - holds told untold
+ *     moving shop holds told untold
+ *     +know - holds told told
  *     end
  *
- * The columns: alarm, subject, whether the alarm holds, what PagerDuty and the webhook know. */
+ * The columns: alarm, subject, whether the alarm holds, what PagerDuty and the webhook know.
+ *
+ * A line that begins with "+" adds to the line before it: the urgency, what the chat knows, and
+ * whether this node has told the chat. Version 0.6.0 skips such a line as an unknown alarm. Without
+ * the line, the incident is urgent, and the chat doesn't know of it. */
 #ifndef CODEC_INCIDENT_CODEC_H
 #define CODEC_INCIDENT_CODEC_H
 
@@ -33,7 +38,12 @@ struct incident_key {
     char subject[INCIDENT_SUBJECT_SIZE];
 };
 
-enum incident_receiver { INCIDENT_PAGERDUTY, INCIDENT_WEBHOOK, INCIDENT_RECEIVER_COUNT };
+enum incident_receiver {
+    INCIDENT_PAGERDUTY,
+    INCIDENT_WEBHOOK,
+    INCIDENT_CHAT,
+    INCIDENT_RECEIVER_COUNT
+};
 
 /* Whether a receiver knows of an incident's beginning. */
 enum incident_known { INCIDENT_UNTOLD, INCIDENT_MAYBE_TOLD, INCIDENT_TOLD };
@@ -42,6 +52,8 @@ struct incident {
     struct incident_key key;
     bool holds; /* false if the alarm is over, and its end is still being delivered */
     enum incident_known known[INCIDENT_RECEIVER_COUNT];
+    enum urgency urgency;
+    bool has_told_chat; /* this node has, and so it must tell the chat of the end too */
 };
 
 struct incident_list {

@@ -61,6 +61,7 @@ struct node_config {
     /* Texts: "none", a URL, or a reference to a secret. */
     struct {
         char pagerduty[CONFIG_URL_SIZE], pagerduty_url[CONFIG_URL_SIZE], url[CONFIG_URL_SIZE];
+        char slack[CONFIG_URL_SIZE];
         uint32_t no_quorum_ms, not_ready_ms, pause_forgotten_ms, primary_elsewhere_ms;
     } alarm;
     struct {
@@ -100,7 +101,7 @@ bool config_is_url(const char *text);
  * machine. */
 bool config_is_private_url(const char *text);
 
-/* Whether a receiver of alarms is configured: PagerDuty or a webhook. */
+/* Whether a receiver of alarms is configured: PagerDuty, a webhook or Slack. */
 bool config_has_alarm(const struct node_config *config);
 
 /* The reference page (Markdown), from the table. */

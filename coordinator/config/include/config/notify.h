@@ -44,6 +44,7 @@ struct notify_receiver {
     char login[URL_SIZE];   /* USER:PASSWORD; "": none */
     enum severity severity; /* gets messages of this severity or worse */
     uint32_t delay_ms[SEVERITY_COUNT];
+    bool observes; /* gets the failovers that mode `observe` would have made */
     struct notify_component components[NOTIFY_COMPONENT_MAX];
     uint32_t component_count;
 };
@@ -58,6 +59,7 @@ struct notify_service {
 struct notify {
     struct notify_receiver receivers[RECEIVER_MAX];
     uint32_t receiver_count;
+    bool has_observe_key;
     struct notify_service services[SERVICE_MAX];
     uint32_t service_count;
 };

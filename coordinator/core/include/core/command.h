@@ -166,6 +166,9 @@ struct command_outage {
     struct outage_notes notes; /* an empty text leaves the earlier note as it is */
     enum outage_proof proof;   /* any value but OUTAGE_PROOF_NONE ends the outage */
     uint64_t served_wall_ms;   /* when a request or the name servers showed users served, or 0 */
+    /* If this isn't 0, the entry is about no open outage. It says that the service's lease ran out
+     * at `began_wall_ms`, because the group had no quorum until this time. */
+    uint64_t quorum_wall_ms;
 };
 
 /* The body of the entries INTENT, ATTEMPT, ACCEPTED, CLOSING, OUTCOME, SWITCH and LAPSE. A field's

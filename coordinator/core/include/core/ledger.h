@@ -94,6 +94,9 @@ struct outage_record {
     /* The log index at which errors last turned into a death, or `public_url` stopped working; or
      * 0. */
     uint64_t worse_index;
+
+    /* From feature level 6 on: */
+    bool of_quorum; /* the region was well, but had no lease, because the group had no quorum */
 };
 
 /* Whether `public_url` works, although the checks of the users' region fail. */

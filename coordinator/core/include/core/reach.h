@@ -39,6 +39,8 @@ static inline bool reach_kind_is_of_target(enum reach_kind kind) {
  * fail, a single entry with this id represents all the rest. */
 #define REACH_ID_OTHERS 0
 #define REACH_NAME_SIZE 128
+/* The `cause` of an entry begins so if a receiver is reached, but refuses the node's alarms. */
+#define REACH_REFUSED "it has refused the last alarm with "
 
 /* The result of one node's test of whether it can reach one outside system. Examples are a DNS zone
  * with its IAM role, a bucket, a namespace of a Kubernetes cluster, and a receiver. Services that

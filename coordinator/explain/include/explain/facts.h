@@ -281,7 +281,7 @@ struct receiver_answer {
 };
 
 /* The answers to one node's test alarm: PagerDuty's, the webhook's, and an unusable secret. */
-#define ALARM_ANSWER_MAX 3
+#define ALARM_ANSWER_MAX 4
 
 struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
     const struct state *state;

@@ -249,6 +249,9 @@ const struct selftest_report *node_selftest(void *context, const struct selftest
 
 struct outage_watch *outage_watch_create(const struct poller_options *options,
                                          struct noctuad *node);
+/* Call this function twice a second on every node, so that a new leader knows for how long the
+ * group had no quorum. */
+void outage_watch_note_quorum(struct outage_watch *watch, const struct facts *facts);
 
 /* --- drivers.c --- */
 

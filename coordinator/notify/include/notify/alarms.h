@@ -4,6 +4,7 @@
  *   explain/concerns.h   says what is wrong now
  *   alarms.c             chooses the concerns that this node can judge, and ends incidents
  *   incidents.c          waits until a concern has lasted, and groups the services of a region
+ *   wakes.c              keeps one trouble from waking a person again and again
  *   incident_memory.c    keeps open incidents beyond this process and beyond this leader
  *   pager.c              delivers the pages */
 #ifndef NOTIFY_ALARMS_H
@@ -39,6 +40,8 @@ struct alarms {
     struct incident_memory memory;
     char unread_secret[32]; /* the key of the configuration whose secret can't be used, or "" */
     uint64_t readiness_ms;  /* when the alarm `not_ready` was last judged */
+    uint64_t round_ms;      /* when alarms_judge was last called */
+    uint64_t thawed_ms;     /* when a node that was frozen knows the present again */
     uint64_t test_end_ms;   /* when the alarm `test` ends */
     uint64_t last_word_ms;  /* when the node last checked whether `stopped` was paged */
     uv_work_t last_word_work;
@@ -101,7 +104,7 @@ enum error_code incident_file_save(const struct node_config *config, const struc
 
 /* --- alarm_receivers.c --- */
 
-#define ALARM_SECRET_MAX 4 /* keys of the configuration that may name a secret */
+#define ALARM_SECRET_MAX 5 /* keys of the configuration that may name a secret */
 struct unread_secret {
     const char *key; /* such as "alarm.pagerduty" */
     struct error error;

@@ -12,6 +12,7 @@
 #include <sys/queue.h>
 
 #include "notify/pager.h"
+#include "notify/wakes.h"
 
 #define INCIDENTS_ALONE_MAX 5
 /* The checks find a region's services down one after the other, so each service waits this long for
@@ -37,10 +38,12 @@ struct incident_cause {
     const char *region;  /* the region that is down, or that a move leaves; "" if none */
     bool is_crowded;     /* more than INCIDENTS_ALONE_MAX services may run in that region */
     uint32_t page_after_ms;
-    bool told_once; /* if `region` is set, page only if nobody was paged for the outage yet */
-    bool is_vetoed; /* as in struct concern */
-    uint64_t news;  /* as in struct concern */
-    bool announces; /* as in struct concern */
+    enum urgency urgency;
+    bool is_imminent; /* as in struct concern */
+    bool told_once;   /* if `region` is set, page only if nobody was paged for the outage yet */
+    bool is_vetoed;   /* as in struct concern */
+    uint64_t news;    /* as in struct concern */
+    bool announces;   /* as in struct concern */
     uint64_t moves_wall_ms; /* likewise */
     uint32_t outlook;       /* likewise */
     bool wakes;             /* a person must act; see pager_note_call */
@@ -56,6 +59,7 @@ struct incidents {
     uint64_t began_ms;
     TAILQ_HEAD(, watch) watches;
     LIST_HEAD(, outage_memory) outages;
+    struct wakes wakes;
 };
 
 void incidents_init(struct incidents *incidents, struct pager *pager, uint64_t now_ms);

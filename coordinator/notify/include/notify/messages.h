@@ -9,7 +9,15 @@
 #include "notify/messenger.h"
 #include "poller/poller.h"
 
+struct pager;
 struct replica;
+
+/* What this node has sent to one receiver about the services in mode `observe`. */
+struct observer_told {
+    struct messages *messages;
+    char receiver[NAME_SIZE];
+    uint64_t indexes[SERVICE_MAX]; /* of each service's last row in the history */
+};
 
 struct messages {
     /* The owner sets these three members before messages_open. */
@@ -23,6 +31,7 @@ struct messages {
     uint64_t notify_spec_index; /* the spec from which `notify` was read */
     struct receiver_trouble troubles[RECEIVER_MAX];
     uint32_t trouble_count;
+    struct observer_told observers[RECEIVER_MAX];
     bool is_closing;
 };
 
@@ -52,11 +61,15 @@ struct receiver_reach;
 
 struct receiver_reach *receiver_reach_create(const struct poller_options *options,
                                              struct messages *messages);
-/* Adds the receivers that this node can't reach to the report. */
-void receiver_reach_add_to_report(struct receiver_reach *routes, struct report *report);
+/* Adds the receivers that this node can't reach, or that have refused its alarm, to the report. */
+void receiver_reach_add_to_report(struct receiver_reach *routes, const struct pager *pager,
+                                  struct report *report);
 
 /* --- for the other files of this module --- */
 
+/* observations.c: sends the messages that are due about the service's would-have failover. */
+void messages_send_observations(struct messages *messages, const struct state *state,
+                                uint32_t service);
 /* Reads messages->notify again if the committed spec has changed. Returns false if there is no
  * spec. */
 bool messages_read_notify(struct messages *messages);

@@ -31,7 +31,8 @@
 struct message {
     enum message_kind kind;
     enum occasion occasion;
-    bool test; /* customers never see a test: Statuspage is only read, not written */
+    bool test;           /* customers never see a test: Statuspage is only read, not written */
+    bool is_observation; /* of a failover that mode `observe` would have made; `kind` is unused */
     /* Whether the message opens or closes an incident on Statuspage. A message that doesn't open an
      * incident is published only while an incident is open. */
     bool opens, closes;

@@ -1,5 +1,5 @@
-/* How a node pages people without the group: through PagerDuty's Events API v2 and a plain webhook.
- * A dead man's switch covers a node that can't send anything any more.
+/* How a node pages people without the group: through PagerDuty's Events API v2, a plain webhook and
+ * Slack. A dead man's switch covers a node that can't send anything any more.
  *
  * For each incident and each receiver, the pager keeps whether the incident is open and what the
  * receiver was told. It sends until both agree: at least once, in order, with backoff. A receiver
@@ -23,10 +23,14 @@
 /* Where pages and heartbeats go. An empty text means that there is no such receiver. */
 struct pager_receivers {
     char pagerduty_key[PAGER_TEXT_SIZE], pagerduty_url[PAGER_TEXT_SIZE];
-    char webhook_url[PAGER_TEXT_SIZE];
+    char webhook_url[PAGER_TEXT_SIZE], slack_url[PAGER_TEXT_SIZE];
     char heartbeat_url[PAGER_TEXT_SIZE];
     uint32_t heartbeat_ms;
 };
+
+/* Returns the receiver's URL, or "" if the receiver isn't configured. */
+const char *pager_address_of(const struct pager_receivers *receivers,
+                             enum incident_receiver receiver);
 
 struct pager;
 
@@ -44,6 +48,11 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
 /* The open incident has one more cause: receivers get the new text under the same key. */
 void pager_begin_again(struct pager *pager, const struct incident_key *key, const char *detail,
                        const char *services);
+/* Sets the urgency of an incident. Call this function in each round, after pager_begin; without it,
+ * an incident is urgent. PagerDuty keeps the urgency with which an incident has begun. So if the
+ * urgency rises, the node that `leads` ends the incident, and begins it anew. */
+void pager_set_urgency(struct pager *pager, const struct incident_key *key, enum urgency urgency,
+                       bool leads);
 /* Notes, in each round, that the incident calls on a person to act. A new text in an open incident
  * wakes nobody. So if such a call is new and has lasted a few seconds, receivers get the incident's
  * end, and then its beginning: a *wake*. A call is new if the incident has had no lasting one for
@@ -63,23 +72,38 @@ void pager_send(struct pager *pager);
 
 /* Whether the incident was begun or inherited, and hasn't ended. */
 bool pager_is_open(const struct pager *pager, const struct incident_key *key);
+/* Whether the incident is open, with URGENCY_NOW. */
+bool pager_is_urgent(const struct pager *pager, const struct incident_key *key);
 /* Returns the most that any receiver knows of the incident; INCIDENT_UNTOLD if it isn't open. */
 enum incident_known pager_known(const struct pager *pager, const struct incident_key *key);
 /* What a receiver last answered about an incident. */
 struct pager_answer {
     const char *receiver;
     bool is_good;
-    char words[160]; /* "" if it hasn't answered since the incident was last begun */
+    char words[REASON_SIZE]; /* "" if it hasn't answered since the incident was last begun */
 };
 /* Fills in an answer for each receiver that is configured, and returns their number. */
 uint32_t pager_answers(const struct pager *pager, const struct incident_key *key,
                        struct pager_answer answers[INCIDENT_RECEIVER_COUNT]);
+/* The last alarm that a receiver has refused, unless it has accepted one since. */
+struct pager_refusal {
+    uint64_t at_ms;
+    char words[160]; /* the status, and the start of the receiver's answer */
+};
+/* Returns NULL if there is none. */
+const struct pager_refusal *pager_last_refusal(const struct pager *pager,
+                                               enum incident_receiver receiver);
 /* Visits the open incidents, and those whose end is still being delivered. `visit` may call
  * pager_end. */
 void pager_each(const struct pager *pager,
                 void (*visit)(void *context, const struct incident *incident), void *context);
 /* Whether every beginning and every end of an incident has been delivered to every receiver. */
 bool pager_is_told(const struct pager *pager);
+
+/* A node that follows a leader leaves the chat to that leader. */
+void pager_set_follows(struct pager *pager, bool follows);
+/* Takes over what the chat knows from the leader's list of incidents. */
+void pager_hear_leader(struct pager *pager, const struct incident_list *list);
 
 /* Heartbeats go to the dead man's switch only while `well` is true. */
 void pager_set_well(struct pager *pager, bool well);

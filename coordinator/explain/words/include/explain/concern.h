@@ -37,6 +37,7 @@ struct concern {
 
     /* The alarm that this node raises for the concern, or ALARM_NONE if it raises none. */
     enum alarm alarm;
+    enum urgency urgency; /* of that alarm */
     /* The alarm is only sent once the concern has lasted this long without a break. */
     uint32_t page_after_ms;
     /* Lets an open alarm page people again, although an alarm normally pages only once. It is a
@@ -55,6 +56,9 @@ struct concern {
      * the command that stops the move. */
     bool announces;
     uint64_t moves_wall_ms; /* the earliest time of the announced move */
+    /* True if that move is so near that a person is woken for it, however often the service has
+     * woken that person lately. */
+    bool is_imminent;
     /* A number that stands for what the page says will happen next, such as "moves to us-west-2".
      * An open page is sent again if this number or the command changes, and stays changed for some
      * seconds. */

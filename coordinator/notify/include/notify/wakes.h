@@ -1,0 +1,44 @@
+/* Keeps one trouble from waking a person again and again. A service in a crash loop raises the same
+ * alarms every minute, and the person knows of it after the first ones. So after WAKES_FREE urgent
+ * pages about a service's outages within WAKES_WINDOW_MS, further ones can wait, with two
+ * exceptions:
+ *
+ * - An outage that lasts, and that no open urgent page describes, wakes the person once more.
+ * - An automatic move always wakes the person, shortly before it begins or else when it begins.
+ *
+ * Each node counts for itself, and a restart forgets the count, which only allows more wakes. */
+#ifndef NOTIFY_WAKES_H
+#define NOTIFY_WAKES_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+#include "notify/pager.h"
+
+#define WAKES_WINDOW_MS 600000
+#define WAKES_FREE 2
+#define WAKES_LASTING_MS 60000 /* an outage that lasts this long is no hiccup */
+
+struct wakes {
+    LIST_HEAD(, service_wakes) services;
+};
+
+/* An urgent alarm of a service, whose incident hasn't woken anybody yet. */
+struct wake {
+    struct incident_key key;
+    uint64_t lasted_ms;
+    bool has_waited;   /* wakes_allow has refused it before */
+    bool announces;    /* it counts down to an automatic move */
+    bool is_imminent;  /* that move is so near that a person must hear of it now */
+    bool needs_action; /* nothing will happen without a person */
+};
+
+/* Returns whether the alarm may wake a person now. */
+bool wakes_allow(const struct wakes *wakes, const struct pager *pager, const struct wake *wake,
+                 uint64_t now_ms);
+/* Notes that the alarm has woken a person. */
+void wakes_count(struct wakes *wakes, const struct wake *wake, uint64_t now_ms);
+void wakes_finish(struct wakes *wakes);
+
+#endif

@@ -1,0 +1,54 @@
+/* Chooses the node that tells the chat of an incident. A pager merges the nodes' alarms by their
+ * key, but a chat would show each node's copy. So the leader tells the chat, and lists what the
+ * chat knows (incident_memory.c). Another node speaks only if the leader evidently doesn't. */
+#include "page.h"
+
+#define LEADER_TELLS_MS 10000 /* longer than an election, and than the leader's first retries */
+
+static bool is_about_this_node(const struct page *page) {
+    return alarm_judge(page->incident.key.alarm) == ALARM_BY_ONE;
+}
+
+bool page_chat_is_ours(const struct page *page, uint64_t now_ms) {
+    if (!page->pager->follows || is_about_this_node(page) || page->incident.has_told_chat) {
+        return true;
+    }
+    return page->incident.holds && page->incident.known[INCIDENT_CHAT] == INCIDENT_UNTOLD &&
+           now_ms - page->begun_ms >= LEADER_TELLS_MS;
+}
+
+static const struct incident *find_incident(const struct incident_list *list,
+                                            const struct incident_key *key) {
+    for (uint32_t i = 0; i < list->count; i++) {
+        if (incident_key_equal(&list->items[i].key, key)) {
+            return &list->items[i];
+        }
+    }
+    return NULL;
+}
+
+void pager_hear_leader(struct pager *pager, const struct incident_list *list) {
+    struct page *page;
+    TAILQ_FOREACH(page, &pager->pages, link) {
+        struct incident *own = &page->incident;
+        if (is_about_this_node(page) || page->deliveries[INCIDENT_CHAT].sending) {
+            continue;
+        }
+        const struct incident *leaders = find_incident(list, &own->key);
+        if (leaders != NULL && leaders->known[INCIDENT_CHAT] == INCIDENT_TOLD) {
+            own->known[INCIDENT_CHAT] = INCIDENT_TOLD;
+            own->has_told_chat = false;
+        } else if (!own->has_told_chat &&
+                   (leaders == NULL || leaders->known[INCIDENT_CHAT] == INCIDENT_UNTOLD) &&
+                   own->known[INCIDENT_CHAT] != INCIDENT_UNTOLD) {
+            /* The leader has sent the end. If the cause lasts here, the leader may find it again.
+             */
+            own->known[INCIDENT_CHAT] = INCIDENT_UNTOLD;
+            page->begun_ms = clock_boottime_ms(&pager->clock);
+        }
+    }
+}
+
+void pager_set_follows(struct pager *pager, bool follows) {
+    pager->follows = follows;
+}

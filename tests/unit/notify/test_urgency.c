@@ -1,0 +1,186 @@
+/* How urgent a page is, how often one trouble wakes a person, and what a chat gets. */
+#include "incidents_scene.h"
+
+#define assert_chat(wanted) (assert_string_equal(scene.chat, wanted), scene.chat[0] = '\0')
+
+static struct incident_cause *add_on_leader(enum alarm alarm) {
+    struct incident_cause *cause = add(alarm, "shop");
+    cause->leads = true;
+    return cause;
+}
+
+/* --- urgency --- */
+
+TEST(an_incident_whose_urgency_rises_begins_anew, set_up, tear_down) {
+    struct incident_cause *cause = add_on_leader(ALARM_NOT_READY);
+    cause->urgency = URGENCY_KNOW;
+    pass(60000);
+    assert_string_equal(last_text("urgency"), "know");
+    cause->urgency = URGENCY_NOW;
+    pass(60000);
+    assert_got("+not_ready/shop -not_ready/shop +not_ready/shop ");
+    assert_int_equal(scene.wake_count, 1);
+    cause->urgency = URGENCY_KNOW;
+    pass(60000);
+    assert_got("");
+}
+
+TEST(a_follower_leaves_the_end_to_the_leader, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_MOVING, "shop");
+    cause->urgency = URGENCY_KNOW;
+    pass(5000);
+    cause->urgency = URGENCY_NOW;
+    pass(5000);
+    assert_got("+moving/shop +moving/shop ");
+    cause->leads = true; /* the leader has died before it could do so */
+    pass(5000);
+    assert_got("-moving/shop +moving/shop ");
+}
+
+TEST(an_inherited_incident_keeps_its_urgency, set_up, tear_down) {
+    const struct incident quiet = {.key = {ALARM_NOT_READY, "shop"},
+                                   .holds = true,
+                                   .known = {INCIDENT_TOLD, INCIDENT_TOLD, INCIDENT_TOLD},
+                                   .urgency = URGENCY_KNOW};
+    struct buffer text = {0};
+    struct incident_list list;
+    codec_begin_incidents(&text);
+    codec_encode_incident(&quiet, &text);
+    codec_end_incidents(&text);
+    assert_int_equal(codec_decode_incidents(text.data, text.size_bytes, &list, NULL), ERROR_OK);
+    assert_int_equal(list.count, 1);
+    assert_int_equal(list.items[0].known[INCIDENT_CHAT], INCIDENT_TOLD);
+    pager_inherit(scene.pager, &list.items[0]);
+    free(list.items);
+    buffer_finish(&text);
+    (void)add_on_leader(ALARM_NOT_READY);
+    pass(2000);
+    assert_got("-not_ready/shop +not_ready/shop ");
+}
+
+/* --- one trouble, few wakes --- */
+
+static struct incident_cause *crash(unsigned times) {
+    struct incident_cause *suspect = add_on_leader(ALARM_SUSPECT);
+    suspect->announces = true;
+    for (unsigned i = 0; i < times; i++) {
+        suspect->alarm = ALARM_SUSPECT;
+        pass(10000);
+        suspect->alarm = ALARM_NONE;
+        pass(15000);
+    }
+    return suspect;
+}
+
+TEST(a_crash_loop_wakes_twice_in_ten_minutes, set_up, tear_down) {
+    (void)crash(23);
+    assert_int_equal(scene.wake_count, 2);
+    assert_string_equal(last_text("urgency"), "soon");
+}
+
+TEST(a_move_after_a_crash_loop_is_announced_once, set_up, tear_down) {
+    struct incident_cause *suspect = crash(5);
+    suspect->alarm = ALARM_SUSPECT;
+    pass(20000);
+    suspect->is_imminent = true;
+    pass(2000);
+    assert_int_equal(scene.wake_count, 3);
+    (void)add_on_leader(ALARM_MOVING);
+    pass(200000);
+    assert_int_equal(scene.wake_count, 3);
+}
+
+TEST(a_move_without_a_countdown_always_wakes, set_up, tear_down) {
+    (void)crash(12);
+    (void)add_on_leader(ALARM_MOVING);
+    pass(2000);
+    assert_int_equal(scene.wake_count, 3);
+}
+
+TEST(an_outage_that_lasts_wakes_once_more, set_up, tear_down) {
+    (void)crash(4);
+    (void)add_on_leader(ALARM_DOWN);
+    pass(WAKES_LASTING_MS - 1000);
+    assert_int_equal(scene.wake_count, 2);
+    pass(2000);
+    assert_int_equal(scene.wake_count, 3);
+}
+
+TEST(a_bad_deployment_everywhere_wakes_twice, set_up, tear_down) {
+    (void)add_on_leader(ALARM_ERRORS);
+    pass(5000);
+    (void)add_on_leader(ALARM_SUSPECT);
+    pass(30000);
+    add_on_leader(ALARM_BLOCKED)->wakes = true;
+    pass(3600000);
+    assert_int_equal(scene.wake_count, 2);
+}
+
+TEST(other_alarms_are_never_held_back, set_up, tear_down) {
+    (void)crash(4);
+    (void)add_on_leader(ALARM_TWO_PRIMARIES);
+    (void)add_on_leader(ALARM_APPROVAL_WANTED);
+    pass(1000);
+    assert_int_equal(scene.wake_count, 4);
+}
+
+/* --- the chat --- */
+
+static void configure_chat(bool follows) {
+    pager_configure(scene.pager, &(struct pager_receivers){.slack_url = "http://127.0.0.1/chat"});
+    pager_set_follows(scene.pager, follows);
+}
+
+TEST(a_chat_gets_no_repetition, set_up, tear_down) {
+    configure_chat(false);
+    struct incident_cause *cause = add_on_leader(ALARM_SUSPECT);
+    pass(2000);
+    cause->news = 1;
+    pass(60000);
+    cause->alarm = ALARM_NONE;
+    pass(60000);
+    assert_chat("[URGENT] [resolved] ");
+}
+
+TEST(a_follower_leaves_the_chat_to_the_leader, set_up, tear_down) {
+    struct incident told = {
+        .key = {ALARM_SUSPECT, "shop"}, .holds = true, .known[INCIDENT_CHAT] = INCIDENT_TOLD};
+    configure_chat(true);
+    struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
+    pass(2000);
+    pager_hear_leader(scene.pager, &(struct incident_list){&told, 1});
+    pass(60000);
+    cause->alarm = ALARM_NONE;
+    pass(5000);
+    pager_hear_leader(scene.pager, &(struct incident_list){NULL, 0});
+    pass(60000);
+    assert_chat("");
+    assert_true(pager_is_told(scene.pager));
+}
+
+TEST(a_follower_tells_the_chat_if_the_leader_does_not, set_up, tear_down) {
+    configure_chat(true);
+    struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
+    pass(15000);
+    pager_hear_leader(scene.pager, &(struct incident_list){NULL, 0});
+    cause->alarm = ALARM_NONE;
+    pass(5000);
+    assert_chat("[URGENT] [resolved] ");
+}
+
+/* --- refusals --- */
+
+TEST(a_refusal_is_kept_without_the_secret_until_an_alarm_is_accepted, set_up, tear_down) {
+    static const char body[] = "no such\nhook: /T0K3N5ECRET";
+    configure("http://127.0.0.1/T0K3N5ECRET");
+    scene.answer = (struct http_response){
+        .sent = true, .status = 404, .body = body, .body_size_bytes = strlen(body)};
+    (void)add_on_leader(ALARM_DOWN);
+    pass(60000);
+    assert_string_equal(pager_last_refusal(scene.pager, INCIDENT_WEBHOOK)->words,
+                        "status 404: no such hook: ************");
+    scene.answer = (struct http_response){.sent = true, .status = 202};
+    (void)add_on_leader(ALARM_BLOCKED);
+    pass(1000);
+    assert_null(pager_last_refusal(scene.pager, INCIDENT_WEBHOOK));
+}
