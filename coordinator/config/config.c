@@ -105,7 +105,8 @@ static const struct value_row config_rows[] = {
             "gets each alarm and its end"},
     {"alarm.no_quorum_after", VALUE_DURATION, AT(alarm.no_quorum_ms), .low = 1000, .high = 3600000,
      .standard = "60s", .reloadable = true,
-     .doc = "the alarm fires when this node has had no quorum for this long"},
+     .doc = "the alarm fires when this node has had no quorum for this long, or 10 s after a "
+            "service's lease has run out"},
     {"alarm.not_ready_after", VALUE_DURATION, AT(alarm.not_ready_ms), .low = 1000, .high = 86400000,
      .standard = "15m", .reloadable = true,
      .doc = "the alarm fires when a service has not been ready to move (`noctuactl ready`) for "

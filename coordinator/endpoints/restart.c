@@ -83,13 +83,19 @@ static const struct state *state_on_disk(struct restart *restart) {
     return is_newer ? restart->loaded : applied;
 }
 
+uint64_t restart_age_ms(const struct restart *restart, uint64_t now_ms) {
+    return !restart->has_before
+               ? UINT64_MAX
+               : restart->before.age_ms + routes_away_ms(&restart->before, &restart->started) +
+                     (now_ms - restart->started.boottime_ms);
+}
+
 /* Returns the time since the node last heard from a majority. If no record of that contact is
  * stored, returns the time since the last event. Returns UINT64_MAX if neither is known. */
 static uint64_t disk_age_ms(const struct restart *restart, const struct facts *facts) {
     const struct state *state = facts->state;
     if (restart->has_before) {
-        return restart->before.age_ms + routes_away_ms(&restart->before, &restart->started) +
-               (facts->now_ms - restart->started.boottime_ms);
+        return restart_age_ms(restart, facts->now_ms);
     }
     uint64_t last_ms = state->time_ms;
     for (uint64_t i = 0; i < state->event_count && i < EVENT_MAX; i++) {

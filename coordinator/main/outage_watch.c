@@ -6,12 +6,14 @@
 
 #include <assert.h>
 
+#include "base/number.h"
 #include "core/lease.h"
 #include "explain/outage_news.h"
 
 /* How long the leader waits after its proposal of an OUTAGE entry has failed or was refused, so
  * that retries can't flood the Raft log. */
 #define AFTER_REFUSAL_MS 250
+#define GAP_MIN_MS 3000 /* a shorter time without a quorum is an ordinary election */
 
 /* This node's last time without a quorum. */
 struct quorum_gap {
@@ -51,8 +53,10 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
 /* No lease is granted without a log entry, and a node that lacks an entry isn't elected. So if this
  * node's time without a quorum has ended with its own election, no region got a lease meanwhile. */
 void outage_watch_note_quorum(struct outage_watch *watch, const struct facts *facts) {
-    uint64_t age_ms = facts_age_ms(facts);
-    if (age_ms > QUORUM_RECENT_MS) {
+    uint64_t age_ms = facts->quorum_contact_ms == 0
+                          ? restart_age_ms(watch->node->publisher.restart, facts->now_ms)
+                          : elapsed_ms(facts->quorum_contact_ms, facts->now_ms);
+    if (age_ms > GAP_MIN_MS || facts->quorum_contact_ms == 0) {
         watch->gap = (struct quorum_gap){.length_ms = age_ms == UINT64_MAX ? 0 : age_ms};
     } else if (watch->gap.term == 0) {
         struct replica_status status;

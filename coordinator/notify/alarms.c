@@ -92,11 +92,19 @@ static bool is_crowded(const struct state *state, uint32_t region) {
 }
 
 /* Begins a page with what users get, and returns the length of that sentence. */
-static size_t say_users(const struct facts *facts, const struct concern *concern,
+static size_t say_users(const struct alarm_round *round, const struct concern *concern,
                         char line[PAGER_DETAIL_SIZE]) {
+    const struct facts *facts = round->facts;
+    const struct incident_list *leaders = &round->alarms->memory.heard;
     uint64_t alarms[SERVICE_MAX] = {0};
+    for (uint32_t i = 0; i < leaders->count; i++) { /* only the leader sees some troubles */
+        uint32_t service = state_find_service(facts->state, leaders->items[i].key.subject);
+        if (service != NONE_INDEX && leaders->items[i].holds) {
+            alarms[service] |= ALARM_BIT(leaders->items[i].key.alarm);
+        }
+    }
     if (concern->service != NONE_INDEX) {
-        alarms[concern->service] = ALARM_BIT(concern->alarm);
+        alarms[concern->service] |= ALARM_BIT(concern->alarm);
     }
     if (alarm_judge(concern->alarm) != ALARM_BY_ONE) {
         users_say(facts, concern->service, alarms, line, PAGER_DETAIL_SIZE);
@@ -110,7 +118,7 @@ static void note_concern(void *context, const struct concern *concern) {
     bool of_service = concern->service != NONE_INDEX;
     bool of_region = of_service && concern->region < state->spec.region_count;
     char line[PAGER_DETAIL_SIZE] = "";
-    size_t statement_length = say_users(round->facts, concern, line);
+    size_t statement_length = say_users(round, concern, line);
     statement_length += concern_line(round->facts, concern, line + statement_length,
                                      sizeof line - statement_length);
     const struct incident_cause cause = {

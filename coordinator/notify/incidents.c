@@ -56,7 +56,6 @@ struct watch {
     bool is_crowded, announces, url_works, wakes, leads;
     enum urgency urgency; /* of the cause */
     bool is_imminent;
-    bool has_woken;  /* its incident is urgent */
     bool can_wait;   /* the cause is urgent, but notify/wakes.h has lowered the page's urgency */
     bool was_missed; /* no cause was noted in the last round */
     bool told_once;  /* as in the cause that was noted last */
@@ -475,18 +474,22 @@ static void forget_ended_causes(struct incidents *incidents, uint64_t now_ms) {
     }
 }
 
+static struct incident_key key_of(const struct incidents *incidents, const struct watch *watch) {
+    return watch->phase == WATCH_GROUPED ? crowd_of(incidents, watch).key : watch->key;
+}
+
 /* Returns true if the page must now be sent with its present text. */
 static bool note_call_to_act(const struct incidents *incidents, const struct watch *watch) {
     if (!watch->wakes || watch->phase == WATCH_WAITS || watch->can_wait) {
         return false;
     }
-    struct incident_key key =
-        watch->phase == WATCH_GROUPED ? crowd_of(incidents, watch).key : watch->key;
+    struct incident_key key = key_of(incidents, watch);
     return pager_note_call(incidents->pager, &key, watch->leads);
 }
 
-static struct wake wake_of(const struct watch *watch, uint64_t now_ms) {
-    return (struct wake){.key = watch->key,
+static struct wake wake_of(const struct incidents *incidents, const struct watch *watch,
+                           uint64_t now_ms) {
+    return (struct wake){.key = key_of(incidents, watch),
                          .lasted_ms = now_ms - watch->since_ms,
                          .has_waited = watch->can_wait,
                          .announces = watch->announces,
@@ -494,30 +497,36 @@ static struct wake wake_of(const struct watch *watch, uint64_t now_ms) {
                          .needs_action = watch->wakes};
 }
 
-/* Decides whether an urgent cause can wait. A region's incident is always urgent. */
-static void judge_urgency(const struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
-    const struct wake wake = wake_of(watch, now_ms);
-    watch->has_woken =
-        watch->phase == WATCH_GROUPED || pager_is_urgent(incidents->pager, &watch->key);
-    watch->can_wait = watch->urgency == URGENCY_NOW && !watch->has_woken &&
-                      !wakes_allow(&incidents->wakes, incidents->pager, &wake, now_ms);
+/* Whether the cause is urgent, but has woken the person too often lately. */
+static bool can_wait(const struct incidents *incidents, const struct watch *watch,
+                     const struct wake *wake, uint64_t now_ms) {
+    return watch->urgency == URGENCY_NOW && !pager_is_urgent(incidents->pager, &wake->key) &&
+           !wakes_allow(&incidents->wakes, incidents->pager, wake, now_ms);
 }
 
-static void send_urgency(struct incidents *incidents, const struct watch *watch, uint64_t now_ms) {
+static void set_urgency(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
+    const struct wake wake = wake_of(incidents, watch, now_ms);
+    watch->can_wait = can_wait(incidents, watch, &wake, now_ms);
     enum urgency urgency = watch->can_wait ? URGENCY_SOON : watch->urgency;
-    pager_set_urgency(incidents->pager, &watch->key, urgency, watch->leads);
-    if (urgency == URGENCY_NOW && !watch->has_woken) {
-        const struct wake wake = wake_of(watch, now_ms);
+    if (urgency == URGENCY_NOW && !pager_is_urgent(incidents->pager, &wake.key)) {
         wakes_count(&incidents->wakes, &wake, now_ms);
     }
+    pager_set_urgency(incidents->pager, &wake.key, urgency, watch->leads);
+}
+
+/* The first page of an incident sets its urgency. The leader may have counted fewer wakes than this
+ * node, so a page that can wait must not get ahead of the leader's page. */
+static bool awaits_leader(const struct incidents *incidents, const struct watch *watch,
+                          uint64_t now_ms) {
+    if (watch->phase != WATCH_WAITS || watch->leads || now_ms - watch->due_ms >= LEADER_FIRST_MS) {
+        return false;
+    }
+    const struct wake wake = wake_of(incidents, watch, now_ms);
+    return can_wait(incidents, watch, &wake, now_ms);
 }
 
 static void page_if_ready(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
-    judge_urgency(incidents, watch, now_ms);
-    /* The first page of an incident sets its urgency. The leader may have counted fewer wakes than
-     * this node, so a page that can wait must not get ahead of the leader's page. */
-    if (watch->phase == WATCH_WAITS && watch->can_wait && !watch->leads &&
-        now_ms - watch->due_ms < LEADER_FIRST_MS) {
+    if (awaits_leader(incidents, watch, now_ms)) {
         return;
     }
     if (watch->phase == WATCH_WAITS) {
@@ -528,8 +537,8 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
     if (watch->phase == WATCH_ALONE && !watch->has_news) {
         pager_begin(incidents->pager, &watch->key, watch->line, NULL);
     }
-    if (watch->phase == WATCH_ALONE) {
-        send_urgency(incidents, watch, now_ms);
+    if (watch->phase != WATCH_WAITS) {
+        set_urgency(incidents, watch, now_ms);
     }
     if (note_call_to_act(incidents, watch)) {
         watch->has_news = true;

@@ -41,6 +41,7 @@ struct page {
     uint64_t call_since_ms, call_ms; /* the start and the last round of a call to act; 0: none */
     enum call call;
     uint64_t lasted_ms; /* when a call last counted, by lasting or by beginning the incident */
+    bool has_urgency;   /* the urgency was set, or inherited */
     bool is_fresh;      /* the incident has got its first text in this round */
     uint64_t begun_ms;  /* when the incident last began, or its urgency rose */
     uint64_t rose_ms;   /* when the urgency rose, if this node has left the wake to the leader */

@@ -27,6 +27,16 @@ static const struct incident *find_incident(const struct incident_list *list,
     return NULL;
 }
 
+/* Whether the leader has told each of this node's receivers that the incident is as urgent. */
+static bool has_leader_woken(const struct page *page, const struct incident *leaders) {
+    bool has = leaders->holds && leaders->urgency <= page->incident.urgency;
+    for (enum incident_receiver r = 0; r < INCIDENT_RECEIVER_COUNT; r++) {
+        bool is_configured = pager_address_of(&page->pager->receivers, r)[0] != '\0';
+        has = has && (!is_configured || leaders->known[r] == INCIDENT_TOLD);
+    }
+    return has;
+}
+
 void pager_hear_leader(struct pager *pager, const struct incident_list *list) {
     struct page *page;
     TAILQ_FOREACH(page, &pager->pages, link) {
@@ -35,6 +45,7 @@ void pager_hear_leader(struct pager *pager, const struct incident_list *list) {
             continue;
         }
         const struct incident *leaders = find_incident(list, &own->key);
+        page->rose_ms = leaders != NULL && has_leader_woken(page, leaders) ? 0 : page->rose_ms;
         if (leaders != NULL && leaders->known[INCIDENT_CHAT] == INCIDENT_TOLD) {
             own->known[INCIDENT_CHAT] = INCIDENT_TOLD;
             own->has_told_chat = false;

@@ -27,6 +27,7 @@
 #define CALL_STEADY_MS 4000 /* wakes the person after this long */
 #define CALL_LEFT_MS 10000  /* counts, on a follower, as sent by the leader after this long */
 #define WAKE_TRIES 2
+#define LEADER_WAKES_MS 4000 /* after that, a follower acts on a rise in urgency itself */
 
 static const char *const receiver_words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook",
                                                                     "slack"};
@@ -317,6 +318,7 @@ void pager_inherit(struct pager *pager, const struct incident *incident) {
     if (page->edition == 0) {
         page->incident.holds = true;
         page->incident.urgency = incident->urgency;
+        page->has_urgency = true;
     } else if (incident->holds && incident->urgency > page->incident.urgency) {
         page->rose_ms = now_of(pager); /* the last leader has ended before its wake */
     }
@@ -347,22 +349,27 @@ void pager_set_urgency(struct pager *pager, const struct incident_key *key, enum
     if (page == NULL) {
         return;
     }
-    bool rises = urgency < page->incident.urgency && pager_known(pager, key) != INCIDENT_UNTOLD;
+    bool is_known = pager_known(pager, key) != INCIDENT_UNTOLD;
+    bool rises = is_known && urgency < page->incident.urgency;
+    bool falls = is_known && urgency > page->incident.urgency;
     page->incident.urgency = urgency;
-    if (rises) {
+    page->has_urgency = true;
+    if (rises || falls) {
         page->is_fresh = true; /* a call to act needs no wake of its own */
         page->edition++;
-        page->rose_ms = now_ms;
+        page->rose_ms = rises ? now_ms : 0;
         repeat_beginning(page);
     }
-    if (leads && page->rose_ms != 0 && now_ms - page->rose_ms < CALL_LEFT_MS) {
+    bool is_overdue = page->rose_ms != 0 && (leads || now_ms - page->rose_ms >= LEADER_WAKES_MS);
+    if (is_overdue || (falls && leads)) {
         wake(page);
     }
 }
 
 bool pager_is_urgent(const struct pager *pager, const struct incident_key *key) {
     const struct page *page = find_page(pager, key);
-    return page != NULL && page->incident.holds && page->incident.urgency == URGENCY_NOW;
+    return page != NULL && page->incident.holds && page->has_urgency &&
+           page->incident.urgency == URGENCY_NOW;
 }
 
 bool pager_note_call(struct pager *pager, const struct incident_key *key, bool leads) {

@@ -16,9 +16,9 @@
 
 struct service_wakes {
     LIST_ENTRY(service_wakes) link;
-    char service[NAME_SIZE];
-    uint64_t woken_ms[WAKES_MAX]; /* the newest first; 0: never */
-    uint64_t announced_ms;        /* when a countdown last woke the person */
+    char service[INCIDENT_SUBJECT_SIZE]; /* or a region, for a region's incident */
+    uint64_t woken_ms[WAKES_MAX];        /* the newest first; 0: never */
+    uint64_t announced_ms;               /* when a countdown last woke the person */
     /* The alarms whose last wake said that the service is down and doesn't move, as bits. */
     uint64_t said_stays;
 };
@@ -94,7 +94,9 @@ void wakes_count(struct wakes *wakes, const struct wake *wake, uint64_t now_ms) 
     }
     memmove(&own->woken_ms[1], own->woken_ms, sizeof own->woken_ms - sizeof own->woken_ms[0]);
     own->woken_ms[0] = now_ms;
-    own->announced_ms = wake->announces ? now_ms : own->announced_ms;
+    if (wake->announces || (alarm & SAYS_DOWN) != 0) {
+        own->announced_ms = wake->announces ? now_ms : 0; /* the newest page counts */
+    }
     own->said_stays = (own->said_stays & ~alarm) | (wake->announces ? 0 : alarm & SAYS_DOWN);
 }
 

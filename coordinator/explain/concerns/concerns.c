@@ -186,7 +186,7 @@ static const struct row rows[] = {
         "Shown as `too few regions vote`. No failover would start by itself.",
         "Start the silent nodes."),
     ROW("region is back",      SERVICE,  SOON, REGION_BACK,       region_back,       NULL,
-        "The region that a failover has left is up, but still in maintenance.", NULL),
+        "A standby that was down is up again, but still in maintenance.", NULL),
     ROW("alarms refused",      GROUP,    SOON, NONE,              alarms_refused,    NULL,
         "A receiver has refused a node's last alarm, so an outage may page nobody.",
         "Correct the key or URL, reload the node, and run {alarm_test}."),

@@ -15,8 +15,10 @@
 #include "explain/outage.h"
 
 #define CERTIFICATE_DAYS 7
-#define ELECTIONS_MS 10000 /* enough for a few elections in a row */
-#define JOINS_MS 5000      /* for one more attempt to connect to the other nodes */
+/* A node that is cut off alone can't tell that the others still grant leases, so it waits a little
+ * longer than the lease. */
+#define AFTER_LEASE_MS 10000
+#define JOINS_MS 15000 /* from a node's start until it has heard of a leader, if there is one */
 #define DAMAGE_TOLD_MS 300000
 /* An alarm about clocks is only sent once the problem has lasted this long. The wait is needed
  * because a node's report that arrives late makes that node's clock look wrong for a second. */
@@ -64,11 +66,12 @@ static uint64_t find_shortest_lease_ms(const struct spec *spec) {
 }
 
 /* Returns for how long the quorum may be lost before a person is paged. When a lease has run out,
- * its writers have stopped, so the page can't wait longer than that. */
+ * its writers have stopped, so the page can't wait much longer than that. */
 static uint32_t find_no_quorum_delay_ms(const struct facts *facts) {
-    uint64_t lease_ms = larger(find_shortest_lease_ms(&facts->state->spec), ELECTIONS_MS);
-    return lease_ms < facts->page_after.no_quorum_ms ? (uint32_t)lease_ms
-                                                     : facts->page_after.no_quorum_ms;
+    uint64_t lease_ms = find_shortest_lease_ms(&facts->state->spec);
+    uint32_t usual_ms = facts->page_after.no_quorum_ms;
+    bool is_earlier = lease_ms < usual_ms && lease_ms + AFTER_LEASE_MS < usual_ms;
+    return is_earlier ? (uint32_t)lease_ms + AFTER_LEASE_MS : usual_ms;
 }
 
 bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern *concern) {
@@ -86,7 +89,7 @@ bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern
                       facts->now_ms - facts->quorum_contact_ms <= QUORUM_RECENT_MS;
     concern->page_after_ms = is_joining            ? facts->page_after.no_quorum_ms
                              : !is_due             ? after_ms
-                             : facts->is_from_disk ? JOINS_MS
+                             : facts->is_from_disk ? (after_ms < JOINS_MS ? after_ms : JOINS_MS)
                                                    : 0;
     if (age_ms == UINT64_MAX) {
         concern_say(concern->text, "since %s began", facts->node);

@@ -270,7 +270,7 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
         concern->sentence[0] = '\0';
         concern_say(concern->sentence, "%s has failed over to %s, and %s is still down", s->name,
                     to, from);
-        concern_advise(concern, ADVICE(long_maintenance, from));
+        concern_advise_maintenance(facts, service, execution->from, concern);
         concern_offer(concern, "So that this outage doesn't wake you again", concern->command);
         concern_begin_page(concern);
         return true;

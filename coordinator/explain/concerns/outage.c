@@ -321,6 +321,7 @@ bool concern_down(const struct facts *facts, uint32_t service, struct concern *c
     bool is_usual = concern->hidden && !window_outlasts_confirm(facts, &outage);
     concern->page_after_ms = is_usual ? overdue_ms(facts, service) : DOWN_PAGE_AFTER_MS;
     concern_describe_outage(facts, &outage, concern);
+    concern->is_imminent = concern->is_imminent && !concern->hidden; /* `suspect` says that */
     return true;
 }
 

@@ -35,6 +35,10 @@ concern_test concern_region_back;
 /* Returns whether the service isn't ready only because of a region whose outage a person has
  * acknowledged with a maintenance. `failing` lists the rows of `ready` that fail. */
 bool concern_outage_is_known(const struct facts *facts, uint32_t service, const char *failing);
+/* Advises that maintenance. It would keep the services that are still in the region from failing
+ * over, so it then names only this service. */
+void concern_advise_maintenance(const struct facts *facts, uint32_t service, uint32_t region,
+                                struct concern *concern);
 /* moves.c */
 concern_test concern_half_moved, concern_stopped, concern_step_waits, concern_moving;
 /* turns.c */

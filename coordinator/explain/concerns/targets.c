@@ -330,7 +330,7 @@ bool concern_not_ready(const struct facts *facts, uint32_t service, struct conce
         concern->urgency = URGENCY_KNOW;
     } else if (last->kind == EXECUTION_FAILOVER && dead == standbys && last->from != last->to) {
         concern_say(concern->text, ". To say that you know, so that it wakes nobody");
-        concern_advise(concern, ADVICE(long_maintenance, region_name(state, last->from)));
+        concern_advise_maintenance(facts, service, last->from, concern);
     }
     if (last->kind == EXECUTION_FAILOVER && dead < standbys) {
         (void)databases_advise_way_back(facts, service, concern->command);

@@ -10,6 +10,7 @@
 #include "explain/course.h"
 #include "explain/group.h"
 #include "explain/outage.h"
+#include "explain/served.h"
 
 #define STOP_WRITES (ALARM_BIT(ALARM_WRITES_FAIL))
 #define MAY_HARM                                                                                   \
@@ -92,6 +93,9 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
     }
     if (is_down) {
         return USERS_SEEM_SERVED;
+    }
+    if (served_find_facts(facts, service).result == SERVED_NO) {
+        return USERS_MAY_FAIL;
     }
     return votes_say_alive(state, service, region) ? USERS_SERVED : USERS_UNKNOWN;
 }

@@ -104,7 +104,6 @@ def test_the_way_back_after_a_power_loss(pair):
             member.patroni.kill() if "stop" in command else member.patroni.start()
         else:
             postgres.run_on_member(command, member.directory)
-    wait_until(lambda: pair.run("status", EAST).returncode == 0, 60, "Patroni answers")
     assert f"{EAST} follows {WEST}" in succeeds(pair.run("follow", active=WEST))
     assert pair.west.ask("select active from pg_replication_slots") == [True]
     succeeds(pair.run("promote", active=EAST, kind="switchover"))
@@ -125,6 +124,7 @@ def test_the_set_up_is_examined_only_for_a_node_that_asks(pair):
     def warnings(region):
         return " ".join(json.loads(pair.run("status", region, NOCTUA_KEYS="role warnings").stdout).get("warnings", ["?"]))
 
+    pair.use_sql_login()
     assert "warnings" not in succeeds(pair.run("status", EAST))
     assert "max_slot_wal_keep_size" in warnings(EAST)
     for cluster in pair.clusters.values():

@@ -125,6 +125,14 @@ def test_a_refused_promotion_leaves_the_old_primary_writable(pair):
 
 
 @needs_redis
+def test_a_failover_warns_if_a_restart_would_undo_it(pair):
+    pair.east.kill()
+    pair.west.ask("ACL", "SETUSER", "noctua", "-config|rewrite")
+    assert "RESTART WOULD ERASE" in pair.run("promote", active=WEST, kind="failover", status=1)
+    assert pair.west.add(1)
+
+
+@needs_redis
 @pytest.mark.slow
 def test_the_undo_of_a_killed_switchover_keeps_the_new_writes(pair):
     pair.east.ask("CONFIG", "SET", "min-replicas-to-write", "1000")

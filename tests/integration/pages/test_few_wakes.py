@@ -79,7 +79,7 @@ def test_a_lease_that_ends_without_a_quorum_is_paged_and_reported(group, receive
     others = [node for node in group.nodes.values() if node is not group.wait_for_leader()]
     for node in others:
         node.kill()
-    wait_until(lambda: pages(receiver, "no_quorum") and chat(receiver, "test/no_quorum"), 30, "the page")
+    wait_until(lambda: pages(receiver, "no_quorum") and chat(receiver, "test/no_quorum"), 40, "the page")
     time.sleep(3)
     others[0].start()
     group.wait_for_leader()

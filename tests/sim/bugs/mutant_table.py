@@ -39,6 +39,13 @@ MUTANTS |= {
         [("coordinator/explain/judge/users.c", "predicates[worst]);", "predicates[USERS_SERVED]);")],
         options=("--nights",),
     ),
+    "never-wakes": Mutant(
+        "no page about an outage is urgent",
+        ["somebody is woken"],
+        [("coordinator/notify/wakes.c", "    if (own == NULL || (OF_OUTAGES",
+          "    if (now_ms > 0) {\n        return false;\n    }\n    if (own == NULL || (OF_OUTAGES")],
+        options=("--nights",),
+    ),
     "never-decides": Mutant(
         "a dead region is suspected, and never left",
         ["a failure is followed by a move (22)"],

@@ -13,6 +13,8 @@
 #define ANSWER_US (50 * SIM_MS)
 #define LISTED_US (3 * SIM_SECOND)      /* a leader sends its open alarms every 2 s */
 #define PAGED_AGAIN_US (5 * SIM_SECOND) /* from a late end to the next beginning */
+#define ANNOUNCED_US (100 * SIM_SECOND)
+#define AWAKE_US (610 * SIM_SECOND)
 #define NO_ANSWER_US (3 * SIM_SECOND)
 /* A retry after a minute; or a node that has just started waits for its probes. */
 #define ENDS_WITHIN_US (70 * SIM_SECOND)
@@ -38,6 +40,7 @@ struct sim_pages {
     struct sim *sim;
     struct received received[ALARM_COUNT * (WORLD_SERVICE_MAX + SIM_NODE_MAX)];
     uint32_t count;
+    uint64_t woken_us; /* when an urgent incident last opened */
 };
 
 struct sim_pages *pages_create(struct sim *sim) {
@@ -117,6 +120,29 @@ static void note_end(struct received *received, uint64_t now_us) {
     memset(received->heirs, 0, sizeof received->heirs);
 }
 
+/* A pager calls a person only for an incident that opens as urgent. In a night, all nodes reach the
+ * receiver, so a page about an outage may wait only if that person was called lately. */
+static void judge_urgency(struct sim_pages *pages, const struct received *received,
+                          const json_t *body) {
+    struct sim *sim = pages->sim;
+    const struct execution *execution = find_execution(sim, received);
+    if (received->is_open || !sim->night.is_scored || execution == NULL) {
+        return;
+    }
+    if (text_equal(text_of(body, "urgency"), "now")) {
+        pages->woken_us = sim->now_us;
+        return;
+    }
+    bool is_move = received->alarm == ALARM_MOVING && execution->automatic;
+    bool is_call = (ALARM_BIT(received->alarm) & CALLS_FOR_HELP) != 0;
+    uint64_t asleep_us = pages->woken_us == 0 ? UINT64_MAX : sim->now_us - pages->woken_us;
+    bool is_known = (pages_about(pages, received->service, sim->now_us) & CALLS_FOR_HELP) != 0;
+    if ((is_move && asleep_us > ANNOUNCED_US) || (is_call && !is_known && asleep_us > AWAKE_US)) {
+        sim_broken(sim, "somebody is woken", "%s isn't urgent, and nobody was woken lately",
+                   received->key);
+    }
+}
+
 /* A node knows only that it has tried to send a beginning, so a try counts as one. */
 static void receive(struct sim_pages *pages, const struct sim_node *node, const json_t *body) {
     struct sim *sim = pages->sim;
@@ -135,6 +161,7 @@ static void receive(struct sim_pages *pages, const struct sim_node *node, const 
     sim_say(sim, "pages", "%s %s: %s", text_of(body, "action"), received->key,
             text_of(body, "summary"));
     if (begins) {
+        judge_urgency(pages, received, body);
         note_beginning(received, node, text_of(body, "summary"));
         if (text_equal(received->service, world_services[0])) {
             score_hear_page(sim, text_of(body, "summary"));

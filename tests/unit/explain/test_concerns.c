@@ -4,6 +4,7 @@
 
 #include "test.h"
 #include "base/text.h"
+#include "explain/concerns.h"
 #include "explain/copies.h"
 #include "explain/ready.h"
 #include "shown.h"
@@ -609,7 +610,7 @@ TEST(test_a_node_that_has_just_started_first_tries_to_join, SHOWN) {
     facts.is_from_disk = true;
     facts.disk_age_ms = 79000;
     facts.quorum_contact_ms = 0;
-    assert_int_equal(delay_of_no_quorum(&facts), 5000);
+    assert_int_equal(delay_of_no_quorum(&facts), 15000);
     facts.quorum_contact_ms = facts.now_ms; /* it hears the leader, and is catching up */
     assert_int_equal(delay_of_no_quorum(&facts), 60000);
 }

@@ -22,19 +22,23 @@ TEST(an_incident_whose_urgency_rises_begins_anew, set_up, tear_down) {
     assert_int_equal(scene.wake_count, 1);
     cause->urgency = URGENCY_KNOW;
     pass(60000);
-    assert_got("");
+    assert_got("-not_ready/shop +not_ready/shop ");
+    assert_int_equal(scene.wake_count, 1);
 }
 
-TEST(a_follower_leaves_the_end_to_the_leader, set_up, tear_down) {
+TEST(a_follower_wakes_only_if_the_leader_does_not, set_up, tear_down) {
+    struct incident woken = {
+        .key = {ALARM_MOVING, "shop"}, .holds = true, .known[INCIDENT_WEBHOOK] = INCIDENT_TOLD};
     struct incident_cause *cause = add(ALARM_MOVING, "shop");
-    cause->urgency = URGENCY_KNOW;
+    struct incident_cause *other = add(ALARM_MOVING, "mail");
+    cause->urgency = other->urgency = URGENCY_KNOW;
     pass(5000);
-    cause->urgency = URGENCY_NOW;
-    pass(5000);
-    assert_got("+moving/shop +moving/shop ");
-    cause->leads = true; /* the leader has died before it could do so */
-    pass(5000);
-    assert_got("-moving/shop +moving/shop ");
+    cause->urgency = other->urgency = URGENCY_NOW;
+    pass(1000);
+    assert_got("+moving/shop +moving/mail +moving/shop +moving/mail ");
+    pager_hear_leader(scene.pager, &(struct incident_list){&woken, 1});
+    pass(60000);
+    assert_got("-moving/mail +moving/mail ");
 }
 
 TEST(an_inherited_incident_keeps_its_urgency, set_up, tear_down) {
@@ -95,6 +99,27 @@ TEST(a_move_without_a_countdown_always_wakes, set_up, tear_down) {
     (void)add_on_leader(ALARM_MOVING);
     pass(2000);
     assert_int_equal(scene.wake_count, 3);
+}
+
+TEST(a_countdown_that_was_withdrawn_announces_nothing, set_up, tear_down) {
+    add_on_leader(ALARM_SUSPECT)->announces = true;
+    pass(30000);
+    (void)add_on_leader(ALARM_BLOCKED);
+    pass(30000);
+    (void)add_on_leader(ALARM_MOVING);
+    pass(1000);
+    assert_int_equal(scene.wake_count, 3);
+}
+
+TEST(a_regions_crash_loop_wakes_twice_too, set_up, tear_down) {
+    add_many(ALARM_SUSPECT, 0, 7);
+    for (unsigned i = 0; i < 20; i++) {
+        scene.cause_count = 7;
+        pass(10000);
+        scene.cause_count = 0;
+        pass(15000);
+    }
+    assert_int_equal(scene.wake_count, 2);
 }
 
 TEST(an_outage_that_lasts_wakes_once_more, set_up, tear_down) {

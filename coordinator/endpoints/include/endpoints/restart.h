@@ -24,6 +24,8 @@ struct restart_options {
 
 enum error_code restart_create(const struct restart_options *options, struct restart **ret_restart,
                                struct error *error);
+/* Returns how long ago this node's previous process last had a quorum, or UINT64_MAX. */
+uint64_t restart_age_ms(const struct restart *restart, uint64_t now_ms);
 /* Gathers the facts that are shown to people. Until the node has caught up, these describe the
  * state on the node's disk. */
 void restart_shown_facts(struct restart *restart, struct facts *ret);

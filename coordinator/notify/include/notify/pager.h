@@ -50,7 +50,8 @@ void pager_begin_again(struct pager *pager, const struct incident_key *key, cons
                        const char *services);
 /* Sets the urgency of an incident. Call this function in each round, after pager_begin; without it,
  * an incident is urgent. PagerDuty keeps the urgency with which an incident has begun. So if the
- * urgency rises, the node that `leads` ends the incident, and begins it anew. */
+ * urgency changes, the node that `leads` ends the incident, and begins it anew. After a rise, a
+ * follower does so too, unless the leader's list soon shows that the leader has. */
 void pager_set_urgency(struct pager *pager, const struct incident_key *key, enum urgency urgency,
                        bool leads);
 /* Notes, in each round, that the incident calls on a person to act. A new text in an open incident
@@ -102,7 +103,7 @@ bool pager_is_told(const struct pager *pager);
 
 /* A node that follows a leader leaves the chat to that leader. */
 void pager_set_follows(struct pager *pager, bool follows);
-/* Takes over what the chat knows from the leader's list of incidents. */
+/* Takes over what the receivers know from the leader's list of incidents. */
 void pager_hear_leader(struct pager *pager, const struct incident_list *list);
 
 /* Heartbeats go to the dead man's switch only while `well` is true. */
