@@ -53,7 +53,8 @@ def test_a_check_with_a_locked_key(group, tmp_path, old_form):
     for node in group.nodes.values():
         told = noctua.wait_until(lambda n=node: n.logged("probe_file")[1:] and
                                  n.logged("probe_file"), 20, "it is logged for each region")
-        assert [(e["check"], e["why"]) for e in told] == 2 * [("partner", why)]
+        assert {(e["check"], e["why"]) for e in told} == {("partner", why)}
+        assert len(told) <= 2 + (node not in group.followers()), "once a region, and once for the trial of the spec"
     # The spec is in the log: a restart meets it again.
     node = group.followers()[0]
     assert node.terminate() == 0
