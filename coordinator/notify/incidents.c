@@ -511,6 +511,9 @@ static void set_urgency(struct incidents *incidents, struct watch *watch, uint64
     if (urgency == URGENCY_NOW && !pager_is_urgent(incidents->pager, &wake.key)) {
         wakes_count(&incidents->wakes, &wake, now_ms);
     }
+    if (wake.key.alarm == ALARM_MOVING) {
+        wakes_note_move(&incidents->wakes, wake.key.subject);
+    }
     pager_set_urgency(incidents->pager, &wake.key, urgency, watch->leads);
 }
 

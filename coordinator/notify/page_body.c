@@ -79,10 +79,13 @@ static json_t *chat_body(const struct delivery *delivery, const char *key, const
     char text[KEY_SIZE + SUMMARY_SIZE + 64] = "";
     if (delivery->sends_beginning) {
         (void)TEXT_APPEND(text, "[%s] %s\nAlarm: %s", labels[page->incident.urgency], summary, key);
-    } else if (page->detail[0] != '\0') {
-        (void)TEXT_APPEND(text, "[resolved] %s\nIts last text was: %s", key, page->detail);
     } else {
-        (void)TEXT_APPEND(text, "[resolved] %s", key);
+        (void)TEXT_APPEND(text, "[resolved] The alarm %s has ended.", key);
+    }
+    /* A move's last text says how it has ended. Other alarms' texts are out of date by then. */
+    if (!delivery->sends_beginning && page->incident.key.alarm == ALARM_MOVING &&
+        page->detail[0] != '\0') {
+        (void)TEXT_APPEND(text, "\n%s", page->detail);
     }
     return text_for_slack(text);
 }

@@ -19,8 +19,10 @@ struct service_wakes {
     char service[INCIDENT_SUBJECT_SIZE]; /* or a region, for a region's incident */
     uint64_t woken_ms[WAKES_MAX];        /* the newest first; 0: never */
     uint64_t announced_ms;               /* when a countdown last woke the person */
-    /* The alarms whose last wake said that the service is down and doesn't move, as bits. */
-    uint64_t said_stays;
+    /* The alarms whose last wake announced a move, and those whose last wake said that the service
+     * is down and doesn't move, as bits. */
+    uint64_t said_moves, said_stays;
+    bool has_moved; /* since the last wake about an outage */
 };
 
 static struct service_wakes *find_service(const struct wakes *wakes, const char *service) {
@@ -35,11 +37,10 @@ static bool is_within(uint64_t at_ms, uint64_t span_ms, uint64_t now_ms) {
     return at_ms != 0 && now_ms - at_ms < span_ms;
 }
 
-/* Whether an urgent incident is still open that says that the service is down and doesn't move. */
-static bool knows_of_outage(const struct service_wakes *own, const struct pager *pager,
-                            struct incident_key key) {
+/* Whether one of these alarms has an open, urgent incident about the key's subject. */
+static bool is_any_open(uint64_t alarms, const struct pager *pager, struct incident_key key) {
     for (key.alarm = ALARM_NONE + 1; key.alarm < ALARM_COUNT; key.alarm++) {
-        if ((own->said_stays & ALARM_BIT(key.alarm)) != 0 && pager_is_urgent(pager, &key)) {
+        if ((alarms & ALARM_BIT(key.alarm)) != 0 && pager_is_urgent(pager, &key)) {
             return true;
         }
     }
@@ -49,23 +50,38 @@ static bool knows_of_outage(const struct service_wakes *own, const struct pager 
 bool wakes_allow(const struct wakes *wakes, const struct pager *pager, const struct wake *wake,
                  uint64_t now_ms) {
     const struct service_wakes *own = find_service(wakes, wake->key.subject);
-    if (own == NULL || (OF_OUTAGES & ALARM_BIT(wake->key.alarm)) == 0 || wake->is_imminent) {
+    uint64_t alarm = ALARM_BIT(wake->key.alarm);
+    if (own == NULL || (OF_OUTAGES & alarm) == 0) {
         return true;
     }
     bool has_free_wake = !is_within(own->woken_ms[WAKES_FREE - 1], WAKES_WINDOW_MS, now_ms);
+    bool has_last_wake = !is_within(own->woken_ms[WAKES_MAX - 1], WAKES_WINDOW_MS, now_ms);
+    bool expects_move = is_within(own->announced_ms, ANNOUNCED_MS, now_ms) &&
+                        is_any_open(own->said_moves, pager, wake->key);
+    bool knows_of_outage = is_any_open(own->said_stays, pager, wake->key);
     if (wake->key.alarm == ALARM_MOVING) {
         /* A move that takes long stays as it has begun. Other alarms say if it goes wrong. */
-        return !wake->has_waited &&
-               (has_free_wake || !is_within(own->announced_ms, ANNOUNCED_MS, now_ms));
+        return !wake->has_waited && (has_free_wake || !expects_move);
+    }
+    if (wake->is_imminent && !expects_move) {
+        return true;
     }
     if (has_free_wake) {
         /* An alarm that could wait doesn't become urgent merely because the wakes have aged. */
-        return !wake->has_waited || !knows_of_outage(own, pager, wake->key);
+        return !wake->has_waited || !knows_of_outage;
     }
-    bool has_last_wake = !is_within(own->woken_ms[WAKES_MAX - 1], WAKES_WINDOW_MS, now_ms);
+    bool is_in_new_region = own->has_moved && !wake->has_waited;
     bool is_serious = wake->lasted_ms >= WAKES_LASTING_MS || wake->needs_action;
-    return has_last_wake && is_serious && !wake->announces &&
-           !knows_of_outage(own, pager, wake->key);
+    bool is_news = wake->announces ? !expects_move : !knows_of_outage;
+    return (alarm & SAYS_DOWN) != 0 &&
+           (is_in_new_region || (has_last_wake && is_serious && is_news));
+}
+
+void wakes_note_move(struct wakes *wakes, const char *subject) {
+    struct service_wakes *own = find_service(wakes, subject);
+    if (own != NULL) {
+        own->has_moved = true;
+    }
 }
 
 /* Services may leave the spec, so the list keeps only those that are of use. */
@@ -94,10 +110,12 @@ void wakes_count(struct wakes *wakes, const struct wake *wake, uint64_t now_ms) 
     }
     memmove(&own->woken_ms[1], own->woken_ms, sizeof own->woken_ms - sizeof own->woken_ms[0]);
     own->woken_ms[0] = now_ms;
-    if (wake->announces || (alarm & SAYS_DOWN) != 0) {
-        own->announced_ms = wake->announces ? now_ms : 0; /* the newest page counts */
+    if ((alarm & SAYS_DOWN) != 0) { /* the newest page counts */
+        own->has_moved = false;
+        own->announced_ms = wake->announces ? now_ms : 0;
+        own->said_moves = wake->announces ? alarm : 0;
+        own->said_stays = wake->announces ? 0 : own->said_stays | alarm;
     }
-    own->said_stays = (own->said_stays & ~alarm) | (wake->announces ? 0 : alarm & SAYS_DOWN);
 }
 
 void wakes_finish(struct wakes *wakes) {

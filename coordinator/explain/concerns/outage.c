@@ -236,7 +236,9 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
         }
         concern->outlook = OUTLOOK_COUNTDOWN + 2 * countdown.to + concern->announces;
         concern->moves_wall_ms = facts->wall_ms + countdown.soonest_ms;
-        concern->is_imminent = concern->announces && countdown.soonest_ms <= IMMINENT_MS;
+        uint64_t window_ms = countdown_window_ms(facts->state, outage->service);
+        concern->is_imminent = concern->announces && countdown.soonest_ms <= IMMINENT_MS &&
+                               countdown.soonest_ms <= window_ms / 3;
         /* A page may be read minutes after it was sent. */
         if (countdown.event == COUNTDOWN_MOVES && countdown.soonest_ms > 0) {
             concern_say(details, ". It can be stopped until %s", CLOCK_OF(concern->moves_wall_ms));

@@ -329,7 +329,7 @@ bool concern_not_ready(const struct facts *facts, uint32_t service, struct conce
     if (concern_outage_is_known(facts, service, why)) {
         concern->urgency = URGENCY_KNOW;
     } else if (last->kind == EXECUTION_FAILOVER && dead == standbys && last->from != last->to) {
-        concern_say(concern->text, ". To say that you know, so that it wakes nobody");
+        concern_say(concern->text, ". A maintenance keeps this from waking you");
         concern_advise_maintenance(facts, service, last->from, concern);
     }
     if (last->kind == EXECUTION_FAILOVER && dead < standbys) {

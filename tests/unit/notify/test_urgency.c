@@ -111,6 +111,34 @@ TEST(a_countdown_that_was_withdrawn_announces_nothing, set_up, tear_down) {
     assert_int_equal(scene.wake_count, 3);
 }
 
+TEST(an_outage_of_the_new_region_wakes_at_once, set_up, tear_down) {
+    (void)crash(5);
+    struct incident_cause *moving = add_on_leader(ALARM_MOVING);
+    pass(10000);
+    moving->alarm = ALARM_NONE;
+    pass(30000);
+    assert_int_equal(scene.wake_count, 3);
+    (void)add_on_leader(ALARM_DOWN);
+    pass(LOOK_MS);
+    assert_int_equal(scene.wake_count, 4);
+    (void)add_on_leader(ALARM_BLOCKED);
+    pass(120000);
+    assert_int_equal(scene.wake_count, 4);
+}
+
+TEST(errors_leave_the_last_wake_to_a_long_countdown, set_up, tear_down) {
+    struct incident_cause *suspect = crash(4);
+    (void)add_on_leader(ALARM_ERRORS);
+    pass(120000);
+    assert_int_equal(scene.wake_count, 2);
+    suspect->alarm = ALARM_SUSPECT;
+    pass(WAKES_LASTING_MS + 1000);
+    assert_int_equal(scene.wake_count, 3);
+    (void)add_on_leader(ALARM_MOVING);
+    pass(10000);
+    assert_int_equal(scene.wake_count, 3);
+}
+
 TEST(a_regions_crash_loop_wakes_twice_too, set_up, tear_down) {
     add_many(ALARM_SUSPECT, 0, 7);
     for (unsigned i = 0; i < 20; i++) {

@@ -1,9 +1,10 @@
 /* Keeps one trouble from waking a person again and again. A service in a crash loop raises the same
  * alarms every minute, and the person knows of it after the first ones. So after WAKES_FREE urgent
- * pages about a service's outages within WAKES_WINDOW_MS, further ones can wait, with two
+ * pages about a service's outages within WAKES_WINDOW_MS, further ones can wait, with these
  * exceptions:
  *
  * - An outage that lasts, and that no open urgent page describes, wakes the person once more.
+ * - After a move, an outage is a new trouble, and wakes the person at once.
  * - An automatic move always wakes the person, shortly before it begins or else when it begins.
  *
  * Each node counts for itself, and a restart forgets the count, which only allows more wakes. */
@@ -39,6 +40,8 @@ bool wakes_allow(const struct wakes *wakes, const struct pager *pager, const str
                  uint64_t now_ms);
 /* Notes that the alarm has woken a person. */
 void wakes_count(struct wakes *wakes, const struct wake *wake, uint64_t now_ms);
+/* Notes that the service is moving, or the services of a region. */
+void wakes_note_move(struct wakes *wakes, const char *subject);
 void wakes_finish(struct wakes *wakes);
 
 #endif
