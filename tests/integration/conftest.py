@@ -61,8 +61,10 @@ def of_replica_sets(item):
 
 
 def on_real_servers(items):
-    """The tests marked `real`, without their runs on the test world's replica sets."""
-    return [item for item in items if item.get_closest_marker("real") and "world-" not in item.name]
+    """The tests marked `real`, without their runs on the test world's replica sets, and without the longest tests
+    of Patroni, which `make test-postgres` runs."""
+    return [item for item in items if item.get_closest_marker("real") and "world-" not in item.name
+            and "killed_at_any_step" not in item.name]
 
 
 # The slow tests of these files are about rare faults, which CI leaves to the simulator.
