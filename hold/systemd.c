@@ -46,7 +46,9 @@ static bool read_manager_address(const char *name) {
     }
     manager.name.sun_family = AF_UNIX;
     memcpy(manager.name.sun_path, name, length);
-    manager.name.sun_path[0] = name[0] == '@' ? '\0' : name[0];
+    if (name[0] == '@') {
+        manager.name.sun_path[0] = '\0';
+    }
     manager.size = (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length);
     return true;
 }

@@ -578,3 +578,41 @@ TEST(test_an_outage_is_dated_by_a_node_that_saw_it_begin) {
         group_close(&group);
     }
 }
+
+/* --- a lease that ran out without a quorum --- */
+
+static struct command *new_entry_of_quorum(struct group *group) {
+    struct command *command = group_new(COMMAND_OUTAGE);
+    command->outage = (struct command_outage){.spec_index = group->state->spec_index,
+                                              .began_wall_ms = group->wall_ms - 20 * SECOND,
+                                              .quorum_wall_ms = group->wall_ms};
+    return command;
+}
+
+TEST(test_a_time_without_a_quorum_counts_once, ADOPTED) {
+    struct group *group = *state;
+    pass(group, 60 * SECOND);
+    assert_int_equal(group_do(group, new_entry_of_quorum(group)), CORE_OK);
+    assert_true(last(group)->of_quorum);
+    assert_int_equal(last(group)->ended_wall_ms - last(group)->began_wall_ms, 20 * SECOND);
+    assert_int_equal(group_do(group, new_entry_of_quorum(group)), CORE_CHANGED);
+    pass(group, 5 * SECOND);
+    assert_int_equal(group_do(group, new_entry_of_quorum(group)), CORE_OK);
+    assert_int_equal(last(group)->ended_wall_ms - last(group)->began_wall_ms, 5 * SECOND);
+}
+
+TEST(test_a_time_without_a_quorum_is_refused_if_it_may_be_wrong, ADOPTED) {
+    struct group *group = *state;
+    pass(group, 60 * SECOND);
+    struct command *stale = new_entry_of_quorum(group);
+    stale->outage.spec_index--;
+    assert_int_equal(group_do(group, stale), CORE_CHANGED);
+    group->state->services[0].released = true;
+    assert_int_equal(group_do(group, new_entry_of_quorum(group)), CORE_CHANGED);
+    group->state->services[0].released = false;
+    lose_east(group, 0);
+    assert_int_equal(group_do(group, new_entry_of_quorum(group)), CORE_CHANGED);
+    group->state->feature_level = 5;
+    assert_int_equal(group_do(group, new_entry_of_quorum(group)), CORE_NOT_SUPPORTED);
+    assert_int_equal(group->state->outage_count, 0);
+}

@@ -174,7 +174,9 @@ static void check_failover_is_told(const json_t *status, const json_t *service) 
     checked.failovers++;
     char first[256];
     const char *summary = json_member_text(status, "summary");
-    (void)snprintf(first, sizeof first, "%.*s", (int)strcspn(summary, "."), summary);
+    /* The sentence about the users comes before it, unless the node can't tell what they get. */
+    const char *news = text_starts_with(summary, "Users ") ? strchr(summary, '.') + 2 : summary;
+    (void)snprintf(first, sizeof first, "%.*s", (int)strcspn(news, "."), news);
     if (!text_starts_with(first, "nocturnal failed over ") ||
         strstr(first, " ago to us-west-2, and us-east-1 is still down") == NULL) {
         BROKEN("after a failover: %s", summary);
