@@ -61,10 +61,12 @@ def of_replica_sets(item):
 
 
 def on_real_servers(items):
-    """The tests marked `real`, without their runs on the test world's replica sets, and without the longest tests
-    of Patroni, which `make test-postgres` runs."""
-    return [item for item in items if item.get_closest_marker("real") and "world-" not in item.name
-            and "killed_at_any_step" not in item.name]
+    """The tests marked `real`, without their runs on the test world's replica sets, and with only one set of
+    parameters for the longest test of Patroni. `make test-postgres` runs its other parameters."""
+    def is_left_out(name):
+        return "world-" in name or ("killed_at_any_step" in name and not name.endswith("[undo-SQL]"))
+
+    return [item for item in items if item.get_closest_marker("real") and not is_left_out(item.name)]
 
 
 # The slow tests of these files are about rare faults, which CI leaves to the simulator.
