@@ -140,6 +140,7 @@ static void note_concern(void *context, const struct concern *concern) {
         .is_hidden = concern->hidden,
         .url_works = of_service && has_quorum(round->facts) &&
                      outage_url_works(&state->services[concern->service].outage),
+        .is_region_empty = concern->is_region_empty,
         .line = line,
         .statement_length = statement_length,
     };

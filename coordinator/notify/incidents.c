@@ -53,7 +53,7 @@ struct watch {
     enum watch_phase phase;
     char region[NAME_SIZE];
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
-    bool is_crowded, announces, url_works, wakes, leads;
+    bool is_crowded, announces, url_works, wakes, leads, is_region_empty;
     enum urgency urgency; /* of the cause */
     bool is_imminent;
     bool can_wait;   /* the cause is urgent, but notify/wakes.h has lowered the page's urgency */
@@ -204,6 +204,7 @@ static void keep_line(struct watch *watch, const struct incident_cause *cause) {
     watch->is_imminent = cause->is_imminent;
     watch->announces = cause->announces;
     watch->url_works = cause->url_works;
+    watch->is_region_empty = cause->is_region_empty;
     watch->wakes = cause->wakes;
     watch->leads = cause->leads;
     watch->moves_wall_ms = cause->moves_wall_ms;
@@ -368,6 +369,7 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
     struct watch *watch;
     uint32_t count = crowd->grouped_count + crowd->waiting_count;
     uint32_t named_count = 0, served_count = 0;
+    bool is_region_empty = false;
     bool is_cut = example->statement_length > EXAMPLE_MAX_BYTES;
     (void)TEXT_APPEND(detail, "%u services: %.*s%s. Affected in %s:", count,
                       is_cut ? EXAMPLE_MAX_BYTES : (int)example->statement_length, example->line,
@@ -382,6 +384,7 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
         }
         watch->phase = WATCH_GROUPED;
         served_count += watch->url_works;
+        is_region_empty = is_region_empty || watch->is_region_empty;
         watch->has_news = false;
         watch->grouped_ms = crowd->grouped_count > 0 ? crowd->grouped_ms : now_ms;
         buffer_append_format(&names, "%s%s", names.size_bytes == 0 ? "" : " ", watch->key.subject);
@@ -400,6 +403,9 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
         (void)TEXT_APPEND(detail, ". To stop the moves: %s", ADVICE(maintenance, crowd->region));
     } else if (crowd->key.alarm == ALARM_APPROVAL_WANTED) {
         (void)TEXT_APPEND(detail, "; %s", ADVICE(approve_from, crowd->region));
+    } else if (is_region_empty) {
+        (void)TEXT_APPEND(detail, ". So that this outage doesn't wake you again: %s",
+                          ADVICE(long_maintenance, crowd->region, ""));
     } else {
         (void)TEXT_APPEND(detail, "; %s", ADVICE(status));
     }

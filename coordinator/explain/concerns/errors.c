@@ -106,6 +106,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
     concern_advise(concern, ADVICE(explain, s->name));
     uint32_t to = find_better_standby(facts, service);
     bool has_move = move_holds_operation(s, EXECUTION_SWITCHOVER);
+    bool is_suspected = s->suspect.open || outage_looks_down(facts, service, s->active);
     concern->outlook = has_move ? REGION_MAX : to;
     if (to == NONE_INDEX) {
         say_why_no_standby_helps(facts, service, concern);
@@ -116,7 +117,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
                     : outage_standby_is_silent(facts, service, to)
                         ? "a cold standby with silent nodes"
                         : "a cold standby");
-        if (!errors_may_move_service(state, service) && !has_move) {
+        if (!errors_may_move_service(state, service) && !has_move && !is_suspected) {
             concern_say(concern->text, ", but %s",
                         has_errors_key(&state->spec.services[service])
                             ? "too few probes fail for an automatic move"
@@ -130,7 +131,7 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
             }
         }
     }
-    bool may_move = has_errors_key(&state->spec.services[service]) || s->suspect.open;
+    bool may_move = has_errors_key(&state->spec.services[service]) || is_suspected;
     concern_say(concern->page, "%s has errors, and %s: %s", s->name,
                 has_move           ? "its move is under way"
                 : to == NONE_INDEX ? "no move would help"

@@ -53,6 +53,7 @@ void concern_advise_maintenance(const struct facts *facts, uint32_t service, uin
         has_services |=
             service_is_managed(&state->services[s]) && state->services[s].active == region;
     }
+    concern->is_region_empty = !has_services;
     concern_advise(concern, ADVICE(long_maintenance, region_name(state, region),
                                    has_services ? state->services[service].name : ""));
 }

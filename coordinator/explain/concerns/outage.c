@@ -179,7 +179,7 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
         purpose = decision.opening;
     }
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
-    static const char *const until[] = {"", " now, but can at any moment", " yet",
+    static const char *const until[] = {"", " now, but can at any moment if this changes", " yet",
                                         " until more regions vote", ""};
     concern->outlook = say_later_move(facts, outage, details);
     concern->needs_action =

@@ -60,6 +60,16 @@ TEST(test_a_countdown_names_the_veto, SHOWN) {
     assert_int_equal(found.page_after_ms, 0);
 }
 
+TEST(test_errors_advise_no_switchover_once_the_region_is_down, SHOWN) {
+    give_east_errors(ERRORS_MANY);
+    expect_page(ALARM_ERRORS, "the spec allows no automatic move");
+    pass(east_down, 5);
+    const char *page = page_of(LEADER_PLACE, ALARM_ERRORS);
+    assert_non_null(strstr(page, "a failover may follow"));
+    assert_null(strstr(page, "no automatic move"));
+    assert_null(strstr(page, "switchover"));
+}
+
 TEST(test_a_death_after_errors_is_announced, SHOWN) {
     give_east_errors(ERRORS_MANY);
     let_east_die(0);
@@ -183,7 +193,8 @@ TEST(test_a_paused_move_and_a_vetoed_undo_are_announced, SHOWN) {
 
 TEST(test_a_blocked_move_says_that_it_needs_no_new_countdown, SHOWN) {
     pass(both_down, 40);
-    expect_page(ALARM_BLOCKED, "does not move by itself now, but can at any moment");
+    expect_page(ALARM_BLOCKED,
+                "does not move by itself now, but can at any moment if this changes: ");
 }
 
 TEST(test_an_answer_about_errors_does_not_cover_a_death, SHOWN) {

@@ -226,6 +226,16 @@ TEST(a_regions_page_is_repeated_when_an_outage_gets_worse, set_up, tear_down) {
     assert_int_equal(last_service_count(), 6);
 }
 
+TEST(a_regions_page_about_finished_failovers_names_the_maintenance, set_up, tear_down) {
+    add_many(ALARM_MOVING, 1, 6);
+    pass(10000);
+    assert_null(strstr(last_text("summary"), "maintenance"));
+    scene.causes[3].news = 2;
+    scene.causes[3].is_region_empty = true;
+    pass(LOOK_MS);
+    assert_non_null(strstr(last_text("summary"), "noctuactl maintenance " EAST " --for 12h"));
+}
+
 TEST(a_regions_incident_outlasts_a_gap_although_its_alarm_has_a_delay, set_up, tear_down) {
     add_many(ALARM_DOWN, 1, 6);
     for (size_t i = 0; i < 6; i++) {

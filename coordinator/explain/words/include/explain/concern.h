@@ -66,6 +66,9 @@ struct concern {
     /* True if a person must now act. If that is new, the incident ends and
      * begins anew, because PagerDuty wakes nobody for a new text of an open incident. */
     bool needs_action;
+    /* True if every service has left `region`, which is down, and the command puts that whole
+     * region into maintenance. */
+    bool is_region_empty;
     /* True if the summary of `status` leaves the sentence out when it tells of a failover. */
     bool is_expected_after_failover;
 
