@@ -244,6 +244,7 @@ DEFINE_TABLE(ruling_table, struct ruling, ruling,
     ROW_BOOL(struct ruling, url_works),
     ROW_BOOL(struct ruling, has_old_primary),
     ROW_TIME(struct ruling, loss_ms),
+    ROW_BOOL(struct ruling, url_has_worked),
 );
 
 DEFINE_TABLE(service_table, struct service, service,

@@ -91,7 +91,9 @@ static void update_writable_regions(struct state *state, uint32_t service, const
         s->unfenced_back &= s->unfenced & ~from;
     } else {
         set_writable(s, writable_regions(s) | from | to, s->active);
-        s->unfenced_silent &= ~from;
+        bool is_silent = state_has(state, FEATURE_SILENT_STORES) && from != 0 &&
+                         region_is_silent(state, first_region_in(from));
+        s->unfenced_silent = (s->unfenced_silent & ~from) | (is_silent ? from : 0);
     }
 }
 

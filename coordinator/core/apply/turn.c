@@ -40,7 +40,8 @@ enum core_error apply_ruling(struct apply *a) {
     if (!state_has(state, FEATURE_RULE_ROWS) && names_a_row(&c->ruling)) {
         return CORE_NOT_SUPPORTED;
     }
-    if (!state_has(state, FEATURE_URL_EVIDENCE) && c->ruling.url_works) {
+    if (!state_has(state, FEATURE_URL_EVIDENCE) &&
+        (c->ruling.url_works || c->ruling.url_has_worked)) {
         return CORE_NOT_SUPPORTED;
     }
     if (!state_has(state, FEATURE_OLD_PRIMARIES) &&

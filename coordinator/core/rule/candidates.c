@@ -58,6 +58,12 @@ static bool is_new_without_dns(const struct situation *is, uint32_t r) {
     return !is_destination(is, r) && !is->regions[r].can_get_users;
 }
 
+/* Whether the users' region may become able to serve without passing its checks, provided that it
+ * has its lease and its database. */
+static bool may_recover_unseen(const struct judging *j) {
+    return j->notes->url_has_worked && j->is->has_parts && !j->is->cannot_return;
+}
+
 /* Whether two more cut-overs were fruitless since the wait that note_backoff has set. */
 static bool have_retries_failed(const struct judging *j) {
     return j->notes->retry_ms != 0 && j->is->fruitless_ms > j->notes->retry_ms;

@@ -149,6 +149,12 @@ static uint64_t find_certain_ms(const struct situation *is, const struct notes *
     return at_most(is, certain_ms, CHANCE_MS);
 }
 
+/* Returns the new value of `url_has_worked`, which lasts as long as the region's outage. */
+static bool find_url_has_worked(const struct situation *is) {
+    bool is_same_outage = is_voted_down(is, is->users) && !have_users_moved(is);
+    return is->url_works || (is->last->url_has_worked && is_same_outage);
+}
+
 enum serving find_serving(const struct situation *is, const struct notes *notes) {
     if (!notes->is_lost) {
         return ANSWERS;
@@ -337,6 +343,7 @@ void notes_update(const struct situation *is, struct notes *ret) {
         note_failure(is, r, &ret->regions[r]);
         note_doubt(is, r, &ret->regions[r]);
     }
+    ret->url_has_worked = find_url_has_worked(is);
     ret->trial_ms = find_trial_ms(is);
     ret->certain_ms = find_certain_ms(is, ret);
     note_backoff(is, ret);

@@ -98,8 +98,8 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
     }
     bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
                      s->ruling.suspect_index != 0 || s->ruling.retry_ms != 0 ||
-                     s->ruling.has_come_back || s->ruling.certain_ms != 0 || s->ruling.url_works ||
-                     s->ruling.loss_ms != 0;
+                     s->ruling.has_come_back || s->ruling.certain_ms != 0 ||
+                     s->ruling.url_has_worked || s->ruling.loss_ms != 0;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const struct region_notes *notes = &s->ruling.regions[r];
         has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||
@@ -427,6 +427,14 @@ static bool skips_some_check(const struct reading *r, uint32_t region) {
     return skips && !capacity_rests_cold(r->state, r->service, region);
 }
 
+/* Sets `has_old_primary` if the users' region is among `primaries`. Below the feature's level, no
+ * person could take the service back from a move that is held. */
+static void note_old_primary(const struct reading *r, uint32_t primaries, struct situation *is) {
+    if (state_has(r->state, FEATURE_OLD_PRIMARIES) && (primaries & region_bit(is->users)) != 0) {
+        is->has_old_primary = true;
+    }
+}
+
 /* Fills in what the databases' readings say about the move's runbook `before_switch`. */
 static void read_promotion(const struct reading *r, struct situation *is) {
     const struct step *runbook = execution_find_step(&r->s->execution, STEP_BEFORE_SWITCH);
@@ -446,16 +454,16 @@ static void read_promotion(const struct reading *r, struct situation *is) {
     move->loss_ms = loss_ms < RULING_LOSS_UNKNOWN ? loss_ms : RULING_LOSS_UNKNOWN;
     move->other_primaries = service_databases_primaries(&r->databases, 0) & others;
     if (!move->asks && !step_is_ended(runbook->phase)) {
+        /* A failover's runbook doesn't hand over what the old primary takes in the meantime. */
+        bool may_lose = r->s->execution.kind == EXECUTION_FAILOVER && !r->s->execution.hands_over;
+        note_old_primary(r, may_lose && !is->has_lease ? move->other_primaries : 0, is);
         return;
     }
     uint64_t index = before_switch_end_index(r->state, r->service);
     uint32_t kept = service_databases_primaries(&r->databases, index) & others;
     move->keeps_other_primary = kept != 0;
     move->has_left_primaries = service_databases_stay_in(&r->databases, is->users, move->to, index);
-    /* Below that level, no person could take the service back from a move that is held. */
-    if (state_has(r->state, FEATURE_OLD_PRIMARIES) && (kept & region_bit(is->users)) != 0) {
-        is->has_old_primary = true;
-    }
+    note_old_primary(r, kept, is);
 }
 
 static void read_move(const struct reading *r, struct situation *is) {

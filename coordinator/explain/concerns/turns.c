@@ -248,6 +248,7 @@ static uint32_t find_writable_region(const struct facts *facts, uint32_t service
     for (uint32_t r = 0; found == NONE_INDEX && s->unfenced >> r != 0; r++) {
         bool answers = (s->unfenced_back >> r & 1) != 0 || votes_say_alive(state, service, r) ||
                        lacks_only_members(facts, service, r) ||
+                       (s->ruling.url_works && r == move_users_region(s)) ||
                        (capacity_is_cold(state, service, r) && !region_is_silent(state, r));
         found = (s->unfenced >> r & 1) != 0 && r != s->active && answers ? r : NONE_INDEX;
     }

@@ -251,6 +251,11 @@ RULE_MUTANTS = {
         edit("notes.c", "if (is->url_works && !(was_lost", "if (false && !(was_lost"),
         features="public-url,lease,capacity",
     ),
+    "wrong-check-trusted": clause(
+        "a region whose check is wrong loses its parts for good while DNS can't be changed",
+        without("no_dns_with_wrong_check"),
+        features="public-url,lease",
+    ),
     "loss-of-the-decision": clause(
         "the history shows the loss that the decision expected, although the old primary took writes for longer",
         edit("notes.c", "ret->loss_ms = find_loss_ms(is);", "(void)find_loss_ms(is);"),

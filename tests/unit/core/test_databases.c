@@ -332,6 +332,38 @@ TEST(test_users_who_write_at_home_again_stay_there, PLAY) {
     assert_int_equal(group_execution(group)->to, EAST);
 }
 
+static struct group *return_during_promotion(bool has_lease) {
+    struct group *group = open_with(0);
+    if (!has_lease) {
+        group->state->spec.services[0].policy.lease_ms = 0;
+    }
+    group->database[EAST] = unknown;
+    play_failover(group);
+    (void)play_begin_run(group);
+    group->database[WEST].role = DATABASE_CHANGING;
+    return_as_primary(group);
+    assert_false(play_lead(group, 2));
+    return group;
+}
+
+TEST(test_users_also_stay_if_home_returns_during_a_slow_promotion, PLAY) {
+    struct group *group = return_during_promotion(false);
+    assert_int_equal(group_service(group)->ruling.reason, REASON_NEW_WRITES);
+    assert_true(play_lead(group, CONFIRM_S + 2));
+    assert_int_equal(group_execution(group)->to, EAST);
+}
+
+TEST(test_a_promotion_goes_on_once_it_has_stopped_the_primary_that_is_back, PLAY) {
+    struct group *group = return_during_promotion(false);
+    group->database[EAST] = standby;
+    assert_false(play_lead(group, CONFIRM_S + 2));
+    assert_int_equal(group_service(group)->ruling.to, WEST);
+}
+
+TEST(test_a_promotion_goes_on_beside_a_primary_without_a_lease, PLAY) {
+    assert_int_equal(group_service(return_during_promotion(true))->ruling.to, WEST);
+}
+
 TEST(test_the_switch_waits_for_the_next_reading_of_a_primary_that_is_back, PLAY) {
     struct group *group = promote_west(false);
     group->database[EAST] = primary; /* read before the runbook ended */

@@ -95,6 +95,19 @@ TEST(test_a_region_has_returned_when_its_silent_nodes_report_again, PLAY) {
     assert_int_equal(group_service(group)->unfenced_back, 0);
 }
 
+TEST(test_so_has_a_region_whose_nodes_were_silent_before_the_run, PLAY) {
+    for (uint32_t level = 5; level <= 6; level++) {
+        group_use_level(level);
+        struct group *group = play_open(WITH_RUNBOOK);
+        play_failover(group);
+        silence_the_east(group);
+        const struct run *run = play_begin_run(group);
+        play_vote(group, EAST, OPINION_DOWN);
+        play_finish_run(group, run);
+        assert_int_equal(group_service(group)->unfenced_back, level == 6 ? BIT(EAST) : 0);
+    }
+}
+
 TEST(test_its_return_is_remembered_until_the_next_run, PLAY) {
     struct group *group = open_failed_over();
     assert_int_equal(group_service(group)->unfenced_back, 0);

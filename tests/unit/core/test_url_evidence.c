@@ -59,6 +59,47 @@ TEST(test_a_front_page_that_returns_after_the_promotion_undoes_nothing) {
     assert_true(ruling.is_lost);
 }
 
+static void let_the_url_fail_too(void) {
+    begin_false_alarm();
+    judge();
+    is.url_works = false;
+    judge();
+    assert_true(ruling.is_lost);
+}
+
+TEST(test_a_region_whose_url_has_worked_gets_its_parts_back_if_dns_fails) {
+    let_the_url_fail_too();
+    promote();
+    EXPECT(WEST, ALL, NONE);
+    is.regions[WEST].can_get_users = false;
+    EXPECT_TURN(EAST, NO_DNS, CONFIRM_MS);
+    is.cannot_return = true;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_a_region_without_parts_loses_nothing_to_a_move_without_dns) {
+    let_the_url_fail_too();
+    is.regions[WEST].can_get_users = is.has_parts = is.promotes = false;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_checks_that_pass_again_are_trusted_in_the_next_outage) {
+    let_the_url_fail_too();
+    set_standing(EAST, STANDING_RETURNED);
+    judge();
+    set_standing(EAST, STANDING_DEAD);
+    is.regions[WEST].can_get_users = false;
+    EXPECT(WEST, ALL, NONE);
+}
+
+TEST(test_the_doubt_about_the_checks_stays_with_their_region) {
+    let_the_url_fail_too();
+    is.users = WEST;
+    set_standing(WEST, STANDING_DEAD);
+    judge();
+    assert_false(ruling.url_has_worked);
+}
+
 TEST(test_a_cold_standby_must_pass_its_first_probes) {
     begin_false_alarm();
     is.regions[WEST].is_cold = true;
@@ -133,7 +174,7 @@ TEST(test_the_finding_ends_with_the_outage, PLAY) {
 
 TEST(test_the_new_fields_of_a_ruling_wait_for_their_level, PLAY) {
     const struct ruling too_new[] = {
-        {.url_works = true}, {.has_old_primary = true}, {.loss_ms = 1}};
+        {.url_works = true}, {.url_has_worked = true}, {.has_old_primary = true}, {.loss_ms = 1}};
     group_use_level(5);
     struct group *group = play_open(0);
     for (size_t i = 0; i < ARRAY_LENGTH(too_new); i++) {

@@ -135,7 +135,8 @@ struct situation {
      * region's databases answer. Its health check may be wrong, or only its front page may work. */
     bool url_works;
     /* The move leads away from the users' region, but a reading that began after `before_switch`
-     * had ended shows a watched database there as primary. */
+     * had ended shows a watched database there as primary. In a failover of a service without a
+     * lease, a reading also counts while that runbook is still running. */
     bool has_old_primary;
     /* The last failover has ended, but cached DNS answers still lead to its old region. That region
      * has a primary again, and no lease keeps users from writing there. */
