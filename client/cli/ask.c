@@ -362,6 +362,13 @@ static void tell_what_follows(struct session *session, const char *service, uint
     }
 }
 
+static void tell_result_of_try(struct session *session, const char *service, uint64_t epoch) {
+    int status;
+    json_t *document = ask_document(session, "service", service, 0, &status);
+    view_tries(document, epoch, output_for_words(session->options));
+    json_decref(document);
+}
+
 static int wait_for_move(struct session *session, const char *service, uint64_t epoch,
                          uint64_t index) {
     struct error error = {ERROR_OK, ""};
@@ -376,7 +383,9 @@ static int wait_for_move(struct session *session, const char *service, uint64_t 
         return complain(&error);
     }
     int status = result_of_epoch(session, service, epoch);
-    if (status == EXIT_DONE) {
+    if (session->options->tries) {
+        tell_result_of_try(session, service, epoch);
+    } else if (status == EXIT_DONE) {
         tell_what_follows(session, service, epoch);
     }
     return status;

@@ -217,12 +217,19 @@ static int run_dns_prepare(const struct options *options) {
 }
 
 static int run_capacity(const struct options *options) {
+    if (options->standby && options->tries) {
+        return complain_with(EXIT_USAGE, "--try lowers the standby by itself: leave out --standby");
+    }
+    if (options->tries) {
+        return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__TRY, options->arguments[0]);
+    }
     if (options->standby) {
         return ask_move(options, NOCTUA__MOVE_REQUEST__KIND__STANDBY, options->arguments[0]);
     }
     if (options->to != NULL || options->reason != NULL || options->yes || options->dry_run ||
         options->wait || options->skip_count > 0 || options->plan_hash != NULL) {
-        return complain_with(EXIT_USAGE, "capacity takes these options together with --standby");
+        return complain_with(EXIT_USAGE,
+                             "capacity takes these options together with --standby or --try");
     }
     return ask_query(options, "service", options->arguments[0], ASK_ANY_NODE, view_capacity);
 }
@@ -312,7 +319,7 @@ const struct client_command client_commands[] = {
      .kind = NOCTUA__MOVE_REQUEST__KIND__SWITCHOVER},
     {"evacuate", "REGION", 1, 1, TAKES(MOVE_OPTIONS, OPTION_TO),
      "move every service out of a region, then set its maintenance", .run = run_evacuate},
-    {"capacity", "SERVICE", 1, 1, TAKES(OPTION_STANDBY, PLAN_OPTIONS, OPTION_TO),
+    {"capacity", "SERVICE", 1, 1, TAKES(OPTION_STANDBY, OPTION_TRY, PLAN_OPTIONS, OPTION_TO),
      "what runs in each region, and what a move needs", .run = run_capacity},
     {"run", "SERVICE [RUNBOOK]", 1, 2,
      TAKES(OPTION_REASON, OPTION_YES, OPTION_WAIT, OPTION_DRY_RUN, OPTION_SET),

@@ -98,7 +98,7 @@ struct options {
     bool markdown; /* print Markdown instead of tables */
     uint32_t days, limit;
     uint32_t threshold;
-    bool yes, wait, watch, force, dry_run, all, standby, test, check;
+    bool yes, wait, watch, force, dry_run, all, standby, tries, test, check;
     bool takes_back, timer, shell, help, version;
     uint64_t wait_ms; /* 0 means no time limit */
 

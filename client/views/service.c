@@ -192,6 +192,19 @@ static void print_capacity(const json_t *capacities, FILE *out) {
     table_show(table, out);
 }
 
+void view_tries(const json_t *service, uint64_t epoch, FILE *out) {
+    const json_t *tries = json_object_get(service, "tries");
+    for (size_t i = 0; i < json_array_size(tries); i++) {
+        const json_t *row = json_array_get(tries, i);
+        if (epoch == 0 ? !field_is(row, "result", "moved") : field_u64(row, "epoch") == epoch) {
+            prose_print(out, "Result: %s.", field_text(row, "text"));
+        }
+    }
+    if (!field_is_null(service, "owed_lowering")) {
+        prose_print(out, "%s.", field_text(service, "owed_lowering"));
+    }
+}
+
 void view_capacity(const json_t *document, FILE *out) {
     const json_t *capacities = json_object_get(document, "capacity");
     if (json_array_size(capacities) == 0) {
@@ -199,6 +212,7 @@ void view_capacity(const json_t *document, FILE *out) {
         return;
     }
     print_capacity(capacities, out);
+    view_tries(document, 0, out);
 }
 
 /* The check, its result, and for how long it has failed: "web http_status 503 for 12s". */

@@ -72,13 +72,15 @@ static const struct column step_columns[] = {
     {0},
 };
 
-/* Writes the regions of a plan or a move: "us-east-1 -> us-west-2". The kind "standby" only lowers
- * the number of copies, so it gets other words. Returns `text`. */
+/* Writes the regions of a plan or a move: "us-east-1 -> us-west-2". The kinds "standby" and "try"
+ * only change a number of copies, so they get other words. Returns `text`. */
 static const char *say_regions(const json_t *document, char text[PLAN_CELL_SIZE]) {
     const char *from = field_text(document, "from");
     const char *to = field_text(document, "to");
     if (field_is(document, "kind", "standby")) {
         (void)snprintf(text, PLAN_CELL_SIZE, "lower the copies in %s (%s stays active)", to, from);
+    } else if (field_is(document, "kind", "try")) {
+        (void)snprintf(text, PLAN_CELL_SIZE, "try %s (%s stays active)", to, from);
     } else {
         (void)snprintf(text, PLAN_CELL_SIZE, "%s%s%s", from, from[0] == '\0' ? "" : " -> ", to);
     }
@@ -290,7 +292,8 @@ void view_plan(const json_t *document, FILE *out) {
     if (!json_is_object(served) && !field_is_null(document, "expected_ms")) {
         (void)TEXT_APPEND(times, "  expected ~%s", DURATION_TEXT(document, "expected_ms"));
     }
-    if (field_u64(document, "rto_ms") != 0 && !field_is(document, "kind", "standby")) {
+    if (field_u64(document, "rto_ms") != 0 && !field_is(document, "kind", "standby") &&
+        !field_is(document, "kind", "try")) {
         (void)TEXT_APPEND(times, "  RTO %s", DURATION_TEXT(document, "rto_ms"));
     }
     prose_print(out, "%s  epoch %" PRIu64 " -> %" PRIu64 "  plan %s%s",
@@ -337,6 +340,7 @@ const char *view_activity(const char *kind) {
     static const char *const words[][2] = {
         {"adopt", "adopting"},      {"release", "releasing"}, {"repair", "repairing"},
         {"readmit", "readmitting"}, {"standby", "lowering"},  {"prepare", "preparing"},
+        {"try", "trying"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(words); i++) {
         if (text_equal(kind, words[i][0])) {

@@ -17,6 +17,8 @@ bool status_needs_person(const json_t *document);
 void view_service(const json_t *document, FILE *out);
 /* Shows only the capacity of a service's document. */
 void view_capacity(const json_t *document, FILE *out);
+/* Prints the result of the service's try with this epoch, or with 0 the last try of each region. */
+void view_tries(const json_t *service, uint64_t epoch, FILE *out);
 /* view_explain and view_ready leave out the gates that pass. */
 void view_explain(const json_t *document, FILE *out);
 void view_explain_with_gates(const json_t *document, FILE *out);

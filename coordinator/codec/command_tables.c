@@ -85,6 +85,12 @@ static DEFINE_TABLE(recover_command_table, struct command_recover, recover_comma
     ROW_BOOL(struct command_recover, has_large_epochs),
 );
 
+static DEFINE_TABLE(lower_command_table, struct command_lower, lower_command,
+    ROW_INDEX(struct command_lower, spec_index),
+    ROW_INDEX(struct command_lower, epoch),
+    ROW_NUMBER(struct command_lower, service, SERVICE_MAX - 1),
+);
+
 static DEFINE_TABLE(superseded_command_table, struct command_superseded, superseded_command,
     ROW_INDEX(struct command_superseded, spec_index),
     ROW_NUMBER(struct command_superseded, service, SERVICE_MAX - 1),

@@ -118,6 +118,7 @@ DEFINE_TABLE(execution_table, struct execution, execution,
     ROW_BOOL(struct execution, hands_over),
     ROW_BOOL(struct execution, has_untouched_zones),
     ROW_BOOL(struct execution, is_turn_rejected),
+    ROW_BOOL(struct execution, is_of_try),
 );
 
 static DEFINE_TABLE(debt_table, struct debt, debt,
@@ -245,6 +246,32 @@ DEFINE_TABLE(ruling_table, struct ruling, ruling,
     ROW_BOOL(struct ruling, has_old_primary),
     ROW_TIME(struct ruling, loss_ms),
     ROW_BOOL(struct ruling, url_has_worked),
+    ROW_BOOL(struct ruling, was_down_to_promote),
+);
+
+static DEFINE_TABLE(try_record_table, struct try_record, try_record,
+    ROW_NAME(struct try_record, region),
+    ROW_INDEX(struct try_record, epoch),
+    ROW_TIME(struct try_record, wall_ms),
+    ROW_TIME(struct try_record, took_ms),
+    ROW_TIME(struct try_record, start_ms),
+    ROW_ANY(struct try_record, copies),
+    ROW_BOOL(struct try_record, has_failed),
+    ROW_BOOL(struct try_record, is_of_move),
+    ROW_TEXT(struct try_record, detail),
+);
+
+static DEFINE_TABLE(owed_lowering_table, struct owed_lowering, owed_lowering,
+    ROW_NAME_OR_NONE(struct owed_lowering, region),
+    ROW_INDEX(struct owed_lowering, epoch),
+    ROW_INDEX(struct owed_lowering, run),
+    ROW_TIME(struct owed_lowering, since_wall_ms),
+    ROW_TIME(struct owed_lowering, opened_wall_ms),
+);
+
+static DEFINE_TABLE(unconfirmed_lowering_table, struct unconfirmed_lowering, unconfirmed_lowering,
+    ROW_NAME_OR_NONE(struct unconfirmed_lowering, region),
+    ROW_TIME(struct unconfirmed_lowering, wall_ms),
 );
 
 DEFINE_TABLE(service_table, struct service, service,
@@ -298,6 +325,9 @@ DEFINE_TABLE(service_table, struct service, service,
     ROW_INDEX(struct service, successor),
     ROW_INDEX(struct service, incarnation),
     ROW_TIME(struct service, former_lease_ms),
+    ROW_COUNTED(struct service, tries, try_count, try_record_table),
+    ROW_MESSAGE(struct service, lowering, owed_lowering_table),
+    ROW_MESSAGE(struct service, unconfirmed, unconfirmed_lowering_table),
 );
 
 DEFINE_TABLE(override_table, struct override, override,

@@ -110,8 +110,9 @@ static void note_old_store(struct state *state, uint32_t service, const struct r
 }
 
 /* A region that fails its checks may still take writes. So its alarm must not end when it is down
- * again, and must not wait for the checks if the region has come back with its nodes. */
-static void note_returns(struct state *state, uint32_t service) {
+ * again, and must not wait for the checks if the region has come back with its nodes, or
+ * if its public URL has worked while the checks failed. */
+void before_switch_note_returns(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     for (uint32_t r = 0; s->unfenced >> r != 0; r++) {
         uint32_t bit = s->unfenced & region_bit(r);
@@ -121,7 +122,8 @@ static void note_returns(struct state *state, uint32_t service) {
             s->unfenced_back |= s->unfenced_silent & bit;
             s->unfenced_silent &= ~bit;
         }
-        s->unfenced_back |= votes_say_alive(state, service, r) ? bit : 0;
+        bool may_be_up = s->ruling.url_has_worked && s->ruling.epoch != 0 && s->ruling.users == r;
+        s->unfenced_back |= may_be_up || votes_say_alive(state, service, r) ? bit : 0;
     }
     s->unfenced_back &= s->unfenced;
 }
@@ -150,7 +152,7 @@ void before_switch_note_health(struct apply *a) {
         }
     }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        note_returns(state, s);
+        before_switch_note_returns(state, s);
     }
 }
 
@@ -232,6 +234,12 @@ bool before_switch_is_under_pause(const struct state *state, const struct run *r
         &state->services[state_find_service(state, run->service)].execution;
     return execution->has_stages && (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
            state_override(state, OVERRIDE_PAUSE, run->service, NULL) != NULL;
+}
+
+bool before_switch_spares_writes(const struct state *state, const struct run *run) {
+    const struct ruling *ruling = &state->services[state_find_service(state, run->service)].ruling;
+    return run_is_before_switch(run) && ruling->epoch == run->epoch &&
+           ruling->reason == REASON_NEW_WRITES;
 }
 
 bool before_switch_is_paused(const struct state *state, const struct run *run) {
@@ -332,7 +340,7 @@ void before_switch_note_run(struct apply *a, const struct run *run) {
     bool is_done = run->phase == RUN_DONE;
     if (is_done && before_switch_service_of(a->state, run) != NONE_INDEX) {
         update_writable_regions(a->state, service, run);
-        note_returns(a->state, service);
+        before_switch_note_returns(a->state, service);
     }
     struct step *step =
         run_is_before_switch(run) ? find_open_step(&a->state->services[service].execution) : NULL;

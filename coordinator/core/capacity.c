@@ -12,6 +12,7 @@
 #include "core/policy.h"
 #include "core/restart_strategy.h"
 #include "core/level4_moves.h"
+#include "core/tries.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {
     assert(service < SERVICE_MAX);
@@ -51,7 +52,7 @@ static bool checks_skip_region(const struct spec_service *spec, uint32_t region)
 
 bool capacity_rests_cold(const struct state *state, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
-    return state_has(state, FEATURE_COLD_STANDBY) && !spec->mongo.used &&
+    return state_has(state, spec->mongo.used ? FEATURE_COLD_BESIDE_SETS : FEATURE_COLD_STANDBY) &&
            scales_down_to_zero(spec) && spec_may_serve(&state->spec, service, region) &&
            checks_skip_region(spec, region);
 }
@@ -78,22 +79,27 @@ uint32_t capacity_probed_regions(const struct state *state, uint32_t service) {
     uint32_t warming = capacity_warming_region(state, service);
     uint32_t regions = 0;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        bool is_probed =
-            r == warming || capacity_is_being_left(s, r) || s->ruling.regions[r].due_ms != 0;
+        bool is_probed = r == warming || r == tries_probed_region(s) ||
+                         capacity_is_being_left(s, r) || s->ruling.regions[r].due_ms != 0;
         regions |= (uint32_t)(is_probed && capacity_is_cold(state, service, r)) << r;
     }
     return regions;
 }
 
 bool capacity_awaits_checks(const struct state *state, uint32_t service) {
-    uint32_t region = capacity_warming_region(state, service);
-    uint32_t skip = state->services[service].execution.skipped_gates;
+    const struct execution *execution = &state->services[service].execution;
+    uint32_t region =
+        execution->kind == EXECUTION_TRY ? execution->to : capacity_warming_region(state, service);
+    uint32_t skip = execution->skipped_gates;
     return region != NONE_INDEX && (skip & GATE_BIT(GATE_TARGET_HEALTHY)) == 0 &&
            !votes_say_alive(state, service, region);
 }
 
 const char *capacity_objection(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
+    if (execution->kind == EXECUTION_TRY) {
+        return capacity_awaits_checks(state, service) ? CAPACITY_TRY_FAILS : NULL;
+    }
     if (!execution->is_ruled) {
         return level4_capacity_objection(state, service);
     }
@@ -139,7 +145,8 @@ bool capacity_only_continues(const struct execution *execution) {
             others = others || !step_is_ended(step->phase) || !step_satisfies(step);
         }
     }
-    return raises && !others && !execution_kind_moves(execution->kind);
+    return raises && !others && !execution_kind_moves(execution->kind) &&
+           execution->kind != EXECUTION_TRY;
 }
 
 struct raise capacity_last_raise(const struct state *state, uint32_t service) {

@@ -19,8 +19,8 @@ uint32_t lease_region(const struct state *state, uint32_t service) {
     assert(service < SERVICE_MAX);
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    bool leaves = execution_is_open(execution) && execution->to != s->active &&
-                  execution->kind != EXECUTION_STANDBY && !keeps_lease(execution);
+    bool leaves =
+        execution_is_disturbing(execution) && execution->to != s->active && !keeps_lease(execution);
     bool granted = state->spec.services[service].policy.lease_ms > 0 && s->adopted && !leaves &&
                    !s->promoted_away;
     return granted && s->active < state->spec.region_count ? s->active : NONE_INDEX;

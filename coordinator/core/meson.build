@@ -8,6 +8,8 @@ core_sources = files(
   'service_databases.c',
   'debts.c',
   'early_raise.c',
+  'tries.c',
+  'apply/tries.c',
   'epoch.c',
   'execution.c',
   'fence.c',

@@ -181,8 +181,8 @@ const char *command_kind_text(enum command_kind kind) {
 }
 
 const char *run_step_kind_text(enum run_step_kind kind) {
-    static const char *const words[] = {"approve", "wait",   "http",     "scale",     "restart",
-                                        "run",     "notify", "failover", "switchover"};
+    static const char *const words[] = {"approve", "wait",   "http",     "scale",      "restart",
+                                        "run",     "notify", "failover", "switchover", "try"};
     return WORD(words, kind);
 }
 

@@ -176,9 +176,9 @@ bool run_move_is_latched(const struct state *state, const struct run *run) {
 
 bool state_holds_run(const struct state *state, const struct run *run, enum run_step_kind kind) {
     return run_is_before_switch(run)
-               ? before_switch_is_under_pause(state, run)
+               ? before_switch_is_under_pause(state, run) || before_switch_spares_writes(state, run)
                : state_holds_runs(state, state_find_service(state, run->service),
-                                  run_step_moves(kind));
+                                  run_step_opens(kind));
 }
 
 const struct run *state_find_before_switch(const struct state *state, uint32_t service) {

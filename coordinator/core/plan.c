@@ -12,6 +12,7 @@
 #include "core/debts.h"
 #include "core/lease.h"
 #include "core/move.h"
+#include "core/tries.h"
 #include "old_moves.h"
 #include "plan_rules.h"
 
@@ -63,19 +64,35 @@ static void add_scaling_steps(const struct spec_service *spec, enum step_kind ki
     }
 }
 
+/* Returns the capacities that an execution of this kind scales up, as a bitmask. A try raises
+ * nothing unless it can lower all of them again. */
+static uint32_t raised_capacities(const struct spec_service *spec, enum execution_kind kind) {
+    if (kind != EXECUTION_TRY) {
+        return execution_kind_moves(kind) ? (UINT32_C(1) << spec->capacity_count) - 1 : 0;
+    }
+    uint32_t tried = tries_capacities(spec);
+    for (uint32_t i = 0; i < spec->capacity_count; i++) {
+        if ((tried >> i & 1) != 0 && !spec->capacity[i].has_standby) {
+            return 0;
+        }
+    }
+    return tried;
+}
+
 /* Appends the steps that scale the service's copies up or down. These steps wait for no other step.
- * A move also gets the step `capacity`, which waits until the destination's copies are ready.
- * Returns the bit of that step, so that the switch can wait for it, or 0 if the plan has no such
- * step. */
+ * A move or a try also gets the step `capacity`, which waits until the destination's copies are
+ * ready. Returns the bit of that step, so that the switch can wait for it, or 0 if the plan has no
+ * such step. */
 static uint64_t add_capacity(const struct spec_service *spec, enum execution_kind kind,
                              struct plan *plan) {
     if (kind == EXECUTION_STANDBY) {
         add_scaling_steps(spec, STEP_LOWER, UINT32_MAX, plan);
     }
-    if (spec->capacity_count == 0 || !execution_kind_moves(kind)) {
+    uint32_t raised = raised_capacities(spec, kind);
+    if (raised == 0) {
         return 0;
     }
-    add_scaling_steps(spec, STEP_SCALE, UINT32_MAX, plan);
+    add_scaling_steps(spec, STEP_SCALE, raised, plan);
     return add_step(plan, STEP_CAPACITY, "", NONE_INDEX, 0);
 }
 
@@ -350,7 +367,7 @@ enum core_error policy_plan(const struct state *state, uint32_t service, enum ex
         return CORE_GATE;
     }
     uint64_t capacity = add_capacity(spec, kind, ret);
-    if (kind == EXECUTION_STANDBY) {
+    if (execution_kind_scales_standby(kind)) {
         return ret->count > 0 ? CORE_OK : CORE_PLAN;
     }
     /* `before` is a bitmask of the steps for which every step that is added later must wait. In a
@@ -577,14 +594,11 @@ static bool promotion_is_sound(const struct plan *plan, const struct plan_facts 
     }
 }
 
-/* Returns a bitmask with one bit for each of the service's capacities, at the capacity's target
- * number. If the argument `standby` is true, only capacities that have the key `standby` in the
- * spec get a bit. */
-static uint32_t capacity_target_bits(const struct spec_service *spec, bool standby) {
+/* Returns the target numbers of the capacities that have the key `standby`, as a bitmask. */
+static uint32_t lowered_target_bits(const struct spec_service *spec) {
     uint32_t targets = 0;
     for (uint32_t i = 0; i < spec->capacity_count; i++) {
-        bool counts = !standby || spec->capacity[i].has_standby;
-        targets |= counts ? UINT32_C(1) << (TARGET_NUMBER_OF_CAPACITY + i) : 0;
+        targets |= (uint32_t)spec->capacity[i].has_standby << (TARGET_NUMBER_OF_CAPACITY + i);
     }
     return targets;
 }
@@ -637,14 +651,15 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
         }
     }
     uint32_t all_debts = (UINT32_C(1) << debt_count) - 1;
-    bool moves = execution_kind_moves(kind);
-    bool stands_by = kind == EXECUTION_STANDBY;
+    uint32_t raised = raised_capacities(spec, kind);
+    bool stands_by = execution_kind_scales_standby(kind);
     bool waived = (skipped_gates & GATE_BIT(GATE_DEBTS)) != 0;
     return (facts.steps[STEP_SWITCH] != 0) == execution_kinds[kind].switches &&
-           (facts.targets[STEP_SCALE] == (moves ? capacity_target_bits(spec, false) : 0) ||
+           (facts.targets[STEP_SCALE] == raised << TARGET_NUMBER_OF_CAPACITY ||
             capacity_may_continue(state, service, kind, to)) &&
-           (facts.steps[STEP_CAPACITY] != 0) == (moves && spec->capacity_count > 0) &&
-           facts.targets[STEP_LOWER] == (stands_by ? capacity_target_bits(spec, true) : 0) &&
+           (facts.steps[STEP_CAPACITY] != 0) == (raised != 0) &&
+           facts.targets[STEP_LOWER] ==
+               (kind == EXECUTION_STANDBY ? lowered_target_bits(spec) : 0) &&
            (facts.steps[STEP_READMIT] != 0) == readmits &&
            (facts.steps[STEP_BEFORE_SWITCH] != 0) == has_before_switch(state, service, kind, to) &&
            (facts.steps[STEP_WRITABLE] != 0) ==

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "core/pending.h"
 #include "core/run_nodes.h"
+#include "core/tries.h"
 #include "words.h"
 
 static struct run *find_run(struct state *state, uint64_t number) {
@@ -23,6 +24,11 @@ static struct event *add_run_event(struct apply *a, enum event_kind kind, const 
     return event;
 }
 
+/* Whether the run's try was refused, so that nothing was done. */
+static bool was_try_refused(const struct run *run) {
+    return run_tries(run) && run->to[0] == '\0';
+}
+
 /* Counts the run's result in its runbook's history, unless the spec has dropped the runbook
  * meanwhile. */
 static void record_run_result(struct apply *a, const struct run *run) {
@@ -35,7 +41,9 @@ static void record_run_result(struct apply *a, const struct run *run) {
     if (run->phase == RUN_DONE) {
         record->good++;
         record->good_wall_ms = a->command->wall_ms;
-    } else {
+    } else if (run->scheduled && was_try_refused(run)) {
+        slots_note_missed(a, service, runbook, 1, record->slot_ms, run->steps[0].detail);
+    } else if (!run_tries(run) || !run_gave_way(run)) {
         record->bad++;
     }
 }
@@ -115,14 +123,18 @@ static bool move_waits_for_person(const struct run *run) {
 }
 
 /* Returns what the run does after its step has ended as FAILED or UNKNOWN. Normally the step's key
- * `on_failure` decides. There are two exceptions:
+ * `on_failure` decides. There are three exceptions:
  *
+ * - A run that tries stops, so that its standby is lowered.
  * - A run that a person started always asks a person after UNKNOWN. Other runs follow `on_failure`,
  *   because nobody is watching them, and the next run must be able to begin.
  * - A run whose move waits for a person (move_waits_for_person) asks after UNKNOWN. It also asks if
  *   `on_failure` says to stop. */
 static enum run_failure after_failure(const struct run *run, enum run_step_phase phase) {
     enum run_failure wanted = run->steps[run->step].what.on_failure;
+    if (run_tries(run)) {
+        return FAILURE_STOP;
+    }
     if (move_waits_for_person(run)) {
         return phase == RUN_STEP_UNKNOWN || wanted == FAILURE_STOP ? FAILURE_ASK : wanted;
     }
@@ -167,7 +179,7 @@ static enum core_error schedule_refusal(const struct state *state, uint32_t serv
     const struct service *s = &state->services[service];
     bool moves = false;
     for (uint32_t i = 0; i < runbook->step_count; i++) {
-        moves = moves || run_step_moves(runbook->steps[i].kind);
+        moves = moves || run_step_opens(runbook->steps[i].kind);
     }
     /* A run with `moves: hold` would keep a failover from beginning. So it must not begin during a
      * suspicion, when a failover may soon be needed. */
@@ -399,22 +411,27 @@ enum core_error apply_run_choice(struct apply *a) {
 
 /* --- the leader's entries --- */
 
-/* Opens the move that the leader has planned for a step `failover` or `switchover`. The move is
- * checked like an operator's move, on behalf of the run's actor. */
-static enum core_error start_move(struct apply *a, const struct run *run, struct run_step *step) {
+/* Opens the execution that the leader has planned for a step `failover`, `switchover` or `try`. It
+ * is checked like an operator's, on behalf of the run's actor. */
+static enum core_error start_move(struct apply *a, struct run *run, struct run_step *step) {
     const struct command_move *c = &a->command->run_step.move;
     struct command_origin by = {.role = ROLE_OPERATOR};
-    enum execution_kind kind =
-        step->what.kind == RUN_FAILOVER ? EXECUTION_FAILOVER : EXECUTION_SWITCHOVER;
-    if (c->kind != kind || !text_equal(c->service, run->service) ||
-        !text_equal(c->to, step->what.text)) {
+    bool names_region = step->what.kind != RUN_TRY || !text_equal(step->what.text, TRY_ANY_STANDBY);
+    if (c->kind != run_step_execution_kind(step->what.kind) ||
+        !text_equal(c->service, run->service) ||
+        (names_region && !text_equal(c->to, step->what.text))) {
         return CORE_MALFORMED;
     }
     memcpy(by.actor, run->actor, sizeof by.actor);
     memcpy(by.owner, run->owner, sizeof by.owner);
     memcpy(by.reason, run->reason, sizeof by.reason);
     step->epoch = c->epoch;
-    return move_open(a, c, &by);
+    enum core_error error = move_open(a, c, &by);
+    if (error == CORE_OK && c->kind == EXECUTION_TRY) {
+        (void)TEXT_COPY(run->to, c->to);
+        a->state->services[state_find_service(a->state, run->service)].lowering.run = run->number;
+    }
+    return error;
 }
 
 /* Whether the step has started a program, and the RUN_STEP entry that is being applied names the
@@ -472,7 +489,7 @@ static enum core_error start_step(struct apply *a, struct run *run, struct run_s
     if (state_holds_run(a->state, run, step->what.kind)) {
         return CORE_IN_PROGRESS;
     }
-    if (run_step_moves(step->what.kind)) {
+    if (run_step_opens(step->what.kind)) {
         struct run_step kept = *step;
         enum core_error error = start_move(a, run, step);
         if (error != CORE_OK) {
@@ -506,9 +523,9 @@ static enum core_error start_step(struct apply *a, struct run *run, struct run_s
  *   none of them is available. */
 static bool leader_may_end(const struct run *run, const struct run_step *step,
                            enum run_step_phase as) {
-    bool from_waiting = run_step_moves(step->what.kind) || as == RUN_STEP_UNKNOWN ||
+    bool from_waiting = run_step_opens(step->what.kind) || as == RUN_STEP_UNKNOWN ||
                         (as == RUN_STEP_FAILED && run_step_chooses_node(run, run->step));
-    bool from_started = !run_step_moves(step->what.kind) && step->what.kind != RUN_APPROVE;
+    bool from_started = !run_step_opens(step->what.kind) && step->what.kind != RUN_APPROVE;
     return run->phase == RUN_OPEN && ((step->phase == RUN_STEP_WAITING && from_waiting) ||
                                       (step->phase == RUN_STEP_STARTED && from_started));
 }
@@ -567,7 +584,7 @@ enum core_error apply_run_step(struct apply *a) {
 /* Whether the service's execution is the move that the run's current step has started. */
 static bool is_own_move(const struct state *state, const struct run *run, uint32_t service) {
     const struct run_step *step = &run->steps[run->step];
-    return run_step_moves(step->what.kind) && step->phase == RUN_STEP_STARTED &&
+    return run_step_opens(step->what.kind) && step->phase == RUN_STEP_STARTED &&
            step->epoch == state->services[service].execution.epoch;
 }
 
@@ -579,12 +596,13 @@ void runs_note_move(struct apply *a, uint32_t service) {
             is_own_move(a->state, run, service)) {
             continue;
         }
-        run_cut_short(a, run, why, run->scheduled ? RUN_STOPPED : RUN_ASKS);
+        run_cut_short(a, run, why, run->scheduled || run_tries(run) ? RUN_STOPPED : RUN_ASKS);
     }
 }
 
 void runs_note_end(struct apply *a, uint32_t service) {
-    enum execution_result result = a->state->services[service].execution.result;
+    const struct execution *execution = &a->state->services[service].execution;
+    enum execution_result result = execution->result;
     for (uint32_t i = 0; i < a->state->run_count; i++) {
         struct run *run = &a->state->runs[i];
         if (run->phase != RUN_OPEN || !text_equal(run->service, a->state->services[service].name) ||
@@ -594,6 +612,10 @@ void runs_note_end(struct apply *a, uint32_t service) {
         if (result == RESULT_DONE || result == RESULT_RELEASED) {
             end_step(a, &run->steps[run->step], RUN_STEP_DONE, execution_result_text(result));
             advance_run(a, run);
+        } else if (run_tries(run)) {
+            const char *why = execution_find_step(execution, STEP_CAPACITY)->detail;
+            fail_step(a, run, RUN_STEP_FAILED,
+                      result == RESULT_STOPPED ? why : WORDS_TRY_INTERRUPTED);
         } else {
             fail_step(a, run, RUN_STEP_FAILED, execution_result_text(result));
         }
@@ -652,11 +674,12 @@ void run_detail_write(char detail[REASON_SIZE], const char *own_words, const cha
 }
 
 bool run_gave_way(const struct run *run) {
-    bool gave = false;
+    bool gave = run->scheduled && was_try_refused(run);
     for (uint32_t i = 0; i < run->step_count; i++) {
         const char *why = run->steps[i].detail;
         gave = gave || text_equal(why, WORDS_SPEC) || text_equal(why, WORDS_LEFT_ALONE) ||
                text_equal(why, WORDS_MOVE_RUNS_IT) || text_equal(why, WORDS_RECOVERED) ||
+               text_equal(why, WORDS_TRY_INTERRUPTED) ||
                (run->scheduled && text_equal(why, WORDS_MOVED));
     }
     return gave;

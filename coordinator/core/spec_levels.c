@@ -116,6 +116,9 @@ static const char *find_new_value(const struct spec_service *service, uint32_t l
         found =
             keep_first(found, service->runbooks[i].schedule.week == LAST_WEEK, RUNBOOK_CALENDAR);
     }
+    for (uint32_t i = 0; level_adds(level, FEATURE_TRIES) && i < service->runbook_count; i++) {
+        found = keep_first(found, service->runbooks[i].steps[0].kind == RUN_TRY, "a step `try`");
+    }
     for (uint32_t i = 0; level_adds(level, FEATURE_BACKUP_DETAILS) && i < service->backup_count;
          i++) {
         found = keep_first(found, service->backups[i].schedule.kind != SCHEDULE_NONE,

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/tries.h"
 #include "core/run.h"
 #include "core/schedule.h"
 
@@ -249,6 +250,23 @@ static const char *runbook_of_moves_rule(const struct spec_service *service,
     return NULL;
 }
 
+/* A step `try` comes first, and names a region or any standby. */
+static const char *runbook_of_try_rule(const struct spec *spec, uint32_t service,
+                                       const struct spec_runbook *runbook) {
+    bool tries = runbook->steps[0].kind == RUN_TRY;
+    for (uint32_t i = 1; i < runbook->step_count; i++) {
+        enum run_step_kind kind = runbook->steps[i].kind;
+        if (tries ? !run_step_may_follow_try(kind) : kind == RUN_TRY) {
+            return "a runbook's try isn't its first step, or a step may not follow it";
+        }
+    }
+    const char *region = runbook->steps[0].text;
+    bool has_region = text_equal(region, TRY_ANY_STANDBY) ||
+                      spec_may_serve(spec, service, spec_find_region(spec, region));
+    bool may_try = has_region && runbook->moves != MOVES_HOLD && !spec_runbook_is_of_moves(runbook);
+    return tries && !may_try ? "a runbook can't try that region" : NULL;
+}
+
 /* Checks one runbook. A runbook with `moves: hold` keeps moves from beginning. So it must have
  * `expect`, which limits that time, and none of its steps may move the service. */
 static const char *runbook_rule(const struct spec *spec, const struct spec_service *service,
@@ -277,7 +295,8 @@ static const char *runbook_rule(const struct spec *spec, const struct spec_servi
             return "a runbook's step can't move its service there";
         }
     }
-    return runbook_of_moves_rule(service, runbook);
+    const char *broken = runbook_of_try_rule(spec, service_index, runbook);
+    return broken != NULL ? broken : runbook_of_moves_rule(service, runbook);
 }
 
 static const char *run_step_rule(const struct spec_service *service,

@@ -55,6 +55,10 @@
 #define WORDS_RETURN "brings the service back to its users, instead of moving it to "
 #define WORDS_REPLACES "replaces the move to "
 #define WORDS_MOVE_ENDED "the move has ended"
+#define WORDS_TRY_INTERRUPTED "the try was interrupted"
+#define WORDS_TRY_UNWELL "the active region is in trouble"
+#define WORDS_TRY_REGION_NEEDED "another service is moving to the tried region"
+#define WORDS_TRY_OVERDUE "a standby stays raised for at most an hour after its try"
 #define WORDS_SUPERSEDED "a newer group has taken the service over"
 #define WORDS_RECOVERED "the group was lost, and has been recovered"
 

@@ -56,6 +56,8 @@
 #define WAKE_AGAIN_MS 20000
 /* How long the step `lower` waits for a read of the target to show the lower number of replicas. */
 #define LOWER_SHOWS_MS 60000
+/* How long the step `lower` waits for a fresh reading of the zones. */
+#define DNS_READ_MS 15000
 
 /* Returns the capacity that the execution's step with index i scales. */
 static const struct spec_capacity *capacity_of(const struct task *task, uint32_t service,
@@ -172,6 +174,27 @@ static void continue_scaling_up(struct task *task, uint32_t service,
     } else {
         raise_again(task, service, seen);
     }
+}
+
+bool task_holds_lowering(struct task *task, uint32_t service) {
+    const struct executor_options *options = &task->executor->options;
+    char why[REASON_SIZE];
+    uint64_t waited_ms = task_tried_ms(task);
+    enum lowering_verdict verdict = options->judge_lowering(options->context, service, why);
+    if (verdict == LOWERING_AWAITS_DNS && waited_ms < DNS_READ_MS) {
+        task_begin(task);
+        (void)TEXT_COPY(task->trouble, why);
+        task_end(task, TASK_WAIT_MS);
+        return true;
+    }
+    /* A person may know where users are although DNS can't be read. Noctua doesn't. */
+    bool is_own = executor_state(task->executor)->services[service].execution.is_of_try;
+    if (verdict == LOWERING_HARMS || (verdict != LOWERING_IS_SAFE && is_own)) {
+        task_begin(task);
+        task_propose_outcome(task, service, STEP_REFUSED, why);
+        return true;
+    }
+    return false;
 }
 
 /* Continues the step `lower`, whose request is sent only once. */
@@ -372,6 +395,11 @@ static bool gets_no_more(const struct task *task, const struct step *step) {
            (task->stuck_ms != 0 && task->heard_ms - task->stuck_ms >= STUCK_MS);
 }
 
+/* A switchover and a try aren't urgent, so they wait for every replica, or fail. */
+static bool needs_all_copies(const struct execution *execution) {
+    return execution->kind == EXECUTION_SWITCHOVER || execution->kind == EXECUTION_TRY;
+}
+
 enum supply { CAPACITY_ENOUGH, CAPACITY_RISES, CAPACITY_HOPELESS };
 
 /* Judges the progress of the step `scale` with index i. The result says that enough replicas are
@@ -384,7 +412,7 @@ static enum supply supply_of(const struct task *waiting, uint32_t service, uint3
     const struct execution *execution = &state->services[service].execution;
     const struct step *step = &execution->steps[i];
     const struct spec_capacity *spec = capacity_of(waiting, service, i);
-    bool prepares = execution->kind == EXECUTION_SWITCHOVER;
+    bool prepares = needs_all_copies(execution);
     uint32_t need = prepares ? step->number : capacity_enough(spec, step->number);
     const struct task *task = task_beside(waiting, i);
     if (step->phase == STEP_DONE || step->phase == STEP_RELEASED ||
@@ -446,7 +474,13 @@ static void end_waiting(struct task *task, uint32_t service, bool late, const ch
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, missing);
     } else if (late && may_end) {
-        task_propose_outcome(task, service, STEP_REFUSED, objection);
+        const struct executor_options *options = &task->executor->options;
+        char why[REASON_SIZE];
+        (void)TEXT_COPY(why, objection);
+        if (s->execution.kind == EXECUTION_TRY) {
+            options->say_failing_check(options->context, service, why);
+        }
+        task_propose_outcome(task, service, STEP_REFUSED, why);
     } else {
         (void)TEXT_COPY(task->trouble, objection);
         task_end(task, TASK_WAIT_MS);
@@ -456,7 +490,7 @@ static void end_waiting(struct task *task, uint32_t service, bool late, const ch
 void task_await_capacity(struct task *task, uint32_t service) {
     const struct state *state = executor_state(task->executor);
     const struct execution *execution = &state->services[service].execution;
-    bool prepares = execution->kind == EXECUTION_SWITCHOVER;
+    bool prepares = needs_all_copies(execution);
     bool late = true;
     bool all_ready = true;
     uint64_t waited_ms = time_waited_ms(task, service);
@@ -475,7 +509,8 @@ void task_await_capacity(struct task *task, uint32_t service) {
             describe_missing(task, service, i, missing, sizeof missing);
         }
     }
-    if (capacity_awaits_checks(state, service)) {
+    bool tries_copies = execution->kind == EXECUTION_TRY && !all_ready;
+    if (capacity_awaits_checks(state, service) && !tries_copies) {
         (void)TEXT_APPEND(missing, "%sthe checks of %s don't pass yet",
                           missing[0] == '\0' ? "" : "; ", state->spec.regions[execution->to].name);
         rising += !late;

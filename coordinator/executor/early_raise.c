@@ -1,6 +1,9 @@
 /* Sends and retries the requests that scale up a standby before a failover is decided (see
  * executor/early_raise.h). The requests run concurrently, so that an API that doesn't answer can't
- * delay the scaling of the other workloads. */
+ * delay the scaling of the other workloads.
+ *
+ * The same requests restore a move's copies while a late lowering may remove them (core/tries.h).
+ */
 #include "executor/early_raise.h"
 
 #include <assert.h>
@@ -12,6 +15,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "core/early_raise.h"
+#include "core/tries.h"
 #include "driver/target_of.h"
 
 /* The delay before a retry starts at AGAIN_FIRST_MS, and doubles after each failure up to
@@ -25,6 +29,8 @@
  * each client runs at most HTTP_CLIENT_CALL_MAX calls at once. Most of those must stay available
  * for moves, even if these requests hang on an unresponsive API. */
 #define UNDER_WAY_MAX 64
+/* How often a raise is repeated while a late lowering may undo it. */
+#define DEFEND_EVERY_MS 5000
 
 /* The leader's record of its attempts to scale up one capacity (a workload such as an ECS service)
  * in one region, during one confirm window (the wait between suspecting a region and failing
@@ -33,7 +39,7 @@ struct request {
     struct request *next;
     struct early_raiser *raiser;
     /* The index of the log entry that declared the active region suspect, and so began the wait
-     * before the failover. The index also identifies the service. */
+     * before the failover. It is 0 for a raise that guards against a late lowering. */
     uint64_t suspect_index;
     uint32_t capacity, region;
     char service[NAME_SIZE];
@@ -66,7 +72,8 @@ static void on_sent(void *context, const struct driver_sent *sent) {
               LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
     if (sent->reply == DRIVER_REPLY_ACCEPTED) {
         request->trouble[0] = '\0';
-        request->due_ms = UINT64_MAX;
+        request->due_ms =
+            request->suspect_index == 0 ? poller_now_ms(poller) + DEFEND_EVERY_MS : UINT64_MAX;
         return;
     }
     (void)snprintf(request->trouble, sizeof request->trouble, "the early raise failed: %.230s",
@@ -75,41 +82,41 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     request->due_ms = poller_now_ms(poller) + request->pause_ms;
 }
 
-static struct request *find_request(const struct early_raiser *raiser,
-                                    const struct service *service, uint32_t capacity,
-                                    uint32_t region) {
+static struct request *find_request(const struct early_raiser *raiser, const char *service,
+                                    uint64_t suspect_index, uint32_t capacity, uint32_t region) {
     struct request *request = raiser->requests;
-    while (request != NULL && (request->suspect_index != service->suspect.index ||
-                               request->capacity != capacity || request->region != region)) {
+    while (request != NULL &&
+           (request->suspect_index != suspect_index || !text_equal(request->service, service) ||
+            request->capacity != capacity || request->region != region)) {
         request = request->next;
     }
     return request;
 }
 
-static struct request *find_or_add_request(struct early_raiser *raiser,
-                                           const struct service *service, uint32_t capacity,
+static struct request *find_or_add_request(struct early_raiser *raiser, const char *service,
+                                           uint64_t suspect_index, uint32_t capacity,
                                            uint32_t region) {
-    struct request *request = find_request(raiser, service, capacity, region);
+    struct request *request = find_request(raiser, service, suspect_index, capacity, region);
     if (request == NULL) {
         request = allocate_zeroed(sizeof *request);
         *request = (struct request){.next = raiser->requests,
                                     .raiser = raiser,
-                                    .suspect_index = service->suspect.index,
+                                    .suspect_index = suspect_index,
                                     .capacity = capacity,
                                     .region = region};
-        (void)TEXT_COPY(request->service, service->name);
+        (void)TEXT_COPY(request->service, service);
         raiser->requests = request;
     }
     return request;
 }
 
-static void send_if_due(struct early_raiser *raiser, uint32_t service, uint32_t capacity,
-                        uint32_t region) {
+static void send_if_due(struct early_raiser *raiser, uint32_t service, uint64_t suspect_index,
+                        uint32_t capacity, uint32_t region, uint32_t copies) {
     const struct state *state = poller_state(&raiser->poller);
     const struct service *s = &state->services[service];
     struct driver *driver =
         raiser->poller.options.drivers[state->spec.services[service].capacity[capacity].kind];
-    struct request *request = find_or_add_request(raiser, s, capacity, region);
+    struct request *request = find_or_add_request(raiser, s->name, suspect_index, capacity, region);
     uint64_t now_ms = poller_now_ms(&raiser->poller);
     request->is_wanted = true;
     if (driver == NULL || request->is_busy || now_ms < request->due_ms ||
@@ -118,7 +125,7 @@ static void send_if_due(struct early_raiser *raiser, uint32_t service, uint32_t 
     }
     struct driver_target target;
     char eid[EID_SIZE];
-    target_of_capacity(state, service, capacity, region, s->early_copies[capacity], &target);
+    target_of_capacity(state, service, capacity, region, copies, &target);
     early_raise_eid(state, service, eid);
     request->is_busy = true;
     raiser->busy_count++;
@@ -144,11 +151,21 @@ static void drop_unwanted(struct poller *poller) {
 }
 
 static void send_due_requests(struct poller *poller) {
+    struct early_raiser *raiser = (struct early_raiser *)poller;
     const struct state *state = poller_state(poller);
+    uint64_t wall_ms = clock_wall_ms(poller->options.clock);
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        for (uint32_t left = early_raise_regions(state, s); left != 0; left &= left - 1) {
-            for (uint32_t c = 0; c < state->spec.services[s].capacity_count; c++) {
-                send_if_due((struct early_raiser *)poller, s, c, (uint32_t)__builtin_ctz(left));
+        const struct service *service = &state->services[s];
+        uint32_t rising = early_raise_regions(state, s);
+        for (uint32_t c = 0; c < state->spec.services[s].capacity_count; c++) {
+            for (uint32_t left = rising; left != 0; left &= left - 1) {
+                send_if_due(raiser, s, service->suspect.index, c, (uint32_t)__builtin_ctz(left),
+                            service->early_copies[c]);
+            }
+            uint32_t region;
+            uint32_t copies = tries_copies_to_defend(state, s, c, wall_ms, &region);
+            if (copies > 0) {
+                send_if_due(raiser, s, 0, c, region, copies);
             }
         }
     }
@@ -158,7 +175,8 @@ static void send_due_requests(struct poller *poller) {
 const char *early_raiser_trouble(const struct early_raiser *raiser, uint32_t service,
                                  uint32_t capacity, uint32_t region) {
     const struct service *s = &poller_state(&raiser->poller)->services[service];
-    const struct request *request = find_request(raiser, s, capacity, region);
+    const struct request *request =
+        find_request(raiser, s->name, s->suspect.index, capacity, region);
     return request == NULL ? "" : request->trouble;
 }
 

@@ -138,6 +138,11 @@ static void follow_program(struct local_programs *programs, uint32_t place,
         (void)TEXT_COPY(errand->from, run->to[0] == '\0' ? step->region : left);
         (void)TEXT_COPY(errand->to, run->to[0] == '\0' ? "" : step->region);
         errand->move_kind = move_kind_of(state, run);
+        if (run_tries(run)) {
+            (void)TEXT_COPY(errand->from, step->region);
+            (void)TEXT_COPY(errand->to, run->to);
+            errand->move_kind = execution_kind_text(EXECUTION_TRY);
+        }
         errand->epoch = state->services[state_find_service(state, run->service)].epoch;
         buffer_finish(&errands->secret_variables);
         secret_variables_list(state, programs->config, &errands->secret_variables);

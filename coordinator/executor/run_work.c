@@ -304,16 +304,17 @@ static bool condition_has_held(struct work *work, const struct spec_run_step *st
 
 /* --- moves and messages --- */
 
-/* Begins a runbook step that moves the service, by proposing one log entry that both starts the
- * step and opens the move. When the move ends, state_apply ends the step. */
+/* Begins a runbook step that moves the service or tries a standby, by proposing one log entry that
+ * both starts the step and opens the move. When the move ends, state_apply ends the step. */
 static void begin_move(struct work *work, const struct run *run, const struct service *service) {
     const struct runs_options *options = &work->runs->options;
     const struct state *state = runs_state(work->runs);
     uint64_t now_ms = clock_boottime_ms(options->clock);
     struct command_run_step start = {.phase = RUN_STEP_STARTED};
     work->wanted_ms = work->wanted_ms == 0 ? now_ms : work->wanted_ms;
-    bool is_there = !service->half_moved && text_equal(state->spec.regions[service->active].name,
-                                                       run->steps[run->step].what.text);
+    bool is_there =
+        !run_tries(run) && !service->half_moved &&
+        text_equal(state->spec.regions[service->active].name, run->steps[run->step].what.text);
     if (is_there) {
         work_propose_phase(work, RUN_STEP_DONE, "it was active there already");
     } else if (now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
@@ -395,7 +396,7 @@ uint64_t runs_time_passed_ms(const struct runs *runs, uint64_t wall_ms, uint64_t
 
 void work_begin_step(struct work *work, const struct run *run, const struct service *service) {
     enum run_step_kind kind = run->steps[run->step].what.kind;
-    if (run_step_moves(kind)) {
+    if (run_step_opens(kind)) {
         begin_move(work, run, service);
     } else if (kind == RUN_PROGRAM) {
         begin_program(work, run);
@@ -414,6 +415,8 @@ void work_continue_step(struct work *work, const struct run *run, const struct r
         }
     } else if (step->what.kind == RUN_NOTIFY) {
         send_step_message(work, run);
+    } else if (step->what.kind == RUN_TRY) {
+        (void)TEXT_COPY(work->trouble, "the try is under way");
     } else if (run_step_moves(step->what.kind)) {
         await_move(work, run, passed_ms);
     } else if (condition_has_held(work, &step->what)) {

@@ -110,6 +110,8 @@ static void advance_run(struct runs *runs, uint32_t run_index) {
         (void)TEXT_COPY(work->trouble, "waits until the pause has ended");
     } else if (step->phase == RUN_STEP_STARTED) {
         work_continue_step(work, run, step);
+    } else if (before_switch_spares_writes(state, run)) {
+        (void)TEXT_COPY(work->trouble, "waits, because users write to the old primary again");
     } else if (state_holds_run(state, run, step->what.kind)) {
         /* A person may start this runbook in the hope of repeating the move's own run. */
         bool prepares = text_equal(run->runbook, state->spec.services[s].before_switch);

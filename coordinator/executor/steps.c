@@ -183,7 +183,8 @@ static void send_attempt(struct task *task, uint32_t service) {
 
 void task_attempt_first(struct task *task, uint32_t service) {
     enum step_kind kind = task_step(task, service)->kind;
-    if (task_is_crowded_out(task, service)) {
+    if (task_is_crowded_out(task, service) ||
+        (kind == STEP_LOWER && task_holds_lowering(task, service))) {
         return;
     }
     task_attempt(task, service,

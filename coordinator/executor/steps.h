@@ -90,5 +90,8 @@ void executor_note_waits(struct executor *executor);
 /* Runs one round of the step `capacity`, which ends when enough replicas are ready, or when more
  * waiting is of no use. */
 void task_await_capacity(struct task *task, uint32_t service);
+/* Returns true if the step `lower` must send nothing now, because its region may have users. The
+ * function has then ended the task's round, or the step. */
+bool task_holds_lowering(struct task *task, uint32_t service);
 
 #endif

@@ -10,7 +10,9 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "explain/checks.h"
 #include "explain/databases.h"
+#include "explain/tries.h"
 #include "explain/preview.h"
 
 /* --- callbacks of the leader's workers --- */
@@ -78,6 +80,32 @@ static bool is_writable(void *context, uint32_t service, char why[REASON_SIZE]) 
     (void)snprintf(why, REASON_SIZE, "%.*s", REASON_SIZE - 1, text);
     (void)text_clean(why);
     return is;
+}
+
+static enum lowering_verdict judge_lowering(void *context, uint32_t service,
+                                            char why[REASON_SIZE]) {
+    static const enum lowering_verdict verdicts[] = {[DNS_LEADS_HOME] = LOWERING_IS_SAFE,
+                                                     [DNS_LEADS_THERE] = LOWERING_HARMS,
+                                                     [DNS_IS_UNREAD] = LOWERING_AWAITS_DNS,
+                                                     [DNS_IS_IN_DOUBT] = LOWERING_IS_IN_DOUBT};
+    struct facts facts;
+    char text[CONCERN_TEXT_SIZE] = "";
+    node_facts(context, &facts);
+    enum dns_use use =
+        tries_judge_dns(&facts, service, facts.state->services[service].execution.to, text);
+    (void)snprintf(why, REASON_SIZE, "%.*s", REASON_SIZE - 1, text);
+    return verdicts[use];
+}
+
+static void say_failing_check(void *context, uint32_t service, char text[REASON_SIZE]) {
+    struct facts facts;
+    node_facts(context, &facts);
+    const struct report_opinion *worst =
+        facts_worst_opinion(&facts, service, facts.state->services[service].execution.to);
+    if (worst != NULL && worst->worst_check[0] != '\0') {
+        (void)text_append(text, REASON_SIZE, ": %s: %s", worst->worst_check, worst->worst_code);
+        (void)text_clean(text);
+    }
 }
 
 static bool send_run_message(void *context, const struct run *run, runs_message_sent_cb on_told,
@@ -439,6 +467,8 @@ static void start_workers(struct noctuad *node) {
         .tick_proposed_ms = tick_proposed_ms,
         .lease_wait_ms = lease_wait_ms,
         .is_writable = is_writable,
+        .judge_lowering = judge_lowering,
+        .say_failing_check = say_failing_check,
         .context = node,
     };
     struct runs_options runs = {

@@ -7,6 +7,7 @@
 #include "explain/group.h"
 #include "explain/operation.h"
 #include "explain/preview.h"
+#include "explain/tries.h"
 #include "explain/words.h"
 #include "server_private.h"
 
@@ -81,6 +82,7 @@ static bool take_move(struct operator_request *request, const struct facts *fact
     uint32_t stays = active != NONE_INDEX ? active : spec->services[ret->service].home;
     enum gate why_not[REGION_MAX];
     ret->to = execution_kind_moves(ret->kind) ? preview_choose_standby(facts, ret->service, why_not)
+              : ret->kind == EXECUTION_TRY    ? preview_choose_tried(facts, ret->service)
               : ret->kind == EXECUTION_STANDBY ? only_standby(spec, ret->service, active)
                                                : stays;
     return true;
@@ -144,7 +146,12 @@ static void refuse_move(struct operator_request *request, const struct facts *fa
     if (error == CORE_NOT_ADOPTED && request_fail_under_way(request, facts, wanted->service)) {
         return;
     }
-    if (error == CORE_NO_REGION && wanted->kind == EXECUTION_STANDBY) {
+    if (error == CORE_PLAN && wanted->kind == EXECUTION_TRY) {
+        char why[CONCERN_TEXT_SIZE] = "";
+        tries_say_missing_keys(&state->spec.services[wanted->service], why);
+        answer.exit_code = EXIT_CODE_REFUSED;
+        answer_say(&answer, "%s", why);
+    } else if (error == CORE_NO_REGION && execution_kind_scales_standby(wanted->kind)) {
         answer.exit_code = EXIT_CODE_USAGE;
         answer_say(&answer, "name a region where %s isn't active: --to REGION", s->name);
     } else if (error == CORE_PLAN && wanted->kind == EXECUTION_STANDBY) {
@@ -224,6 +231,12 @@ static bool preview_or_refuse(struct operator_request *request, const struct fac
     if (ret->failing != 0) {
         refuse_by_gates(request, facts, ret);
         return false;
+    }
+    char why[CONCERN_TEXT_SIZE];
+    if (tries_say_obstacle(facts, ret, why)) {
+        return request_fail(request, EXIT_CODE_REFUSED, "GATE", "%s can't be %s now: %s",
+                            region_name(facts->state, ret->to),
+                            ret->kind == EXECUTION_TRY ? "tried" : "lowered", why);
     }
     if (overrules) {
         preview_overrule(facts, ret);

@@ -105,6 +105,10 @@ static void say_moved(const struct facts *facts, uint32_t service, uint64_t inde
         answer_say(answer, "epoch %" PRIu64 " lowers the copies in %s; %s stays active: %s",
                    execution->epoch, region_name(state, execution->to),
                    region_name(state, execution->from), ADVICE(capacity, name));
+    } else if (execution->kind == EXECUTION_TRY) {
+        answer_say(answer, "epoch %" PRIu64 " tries %s; %s stays active. The result: %s",
+                   execution->epoch, region_name(state, execution->to),
+                   region_name(state, execution->from), ADVICE(capacity, name));
     } else if (execution_is_open(execution)) {
         answer_say(answer, "epoch %" PRIu64 " to %s is under way: %s", execution->epoch,
                    region_name(state, execution->to), ADVICE(watch, name));
@@ -267,9 +271,10 @@ static void say_cancelled(const struct service *s, struct answer *answer) {
     } else {
         bool was_sent = execution->begun_index != 0 && sent > 0;
         answer_say(answer, "epoch %" PRIu64 " of %s is cancelled. %s", execution->epoch, s->name,
-                   has_scaled ? "Only the request for more copies may stay in effect."
-                   : was_sent ? "Nothing that was sent is in effect."
-                              : "Nothing was sent.");
+                   execution->kind == EXECUTION_TRY ? "Noctua lowers the standby again."
+                   : has_scaled ? "Only the request for more copies may stay in effect."
+                   : was_sent   ? "Nothing that was sent is in effect."
+                                : "Nothing was sent.");
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "core/capacity.h"
+#include "core/tries.h"
 #include "explain/course.h"
 #include "explain/document_memory.h"
 #include "explain/documents.h"
@@ -19,6 +20,17 @@ static bool event_fits(const struct operator_watch *watch, const struct event *e
            text_equal(watch->service, event->service);
 }
 
+/* Whether the first lowering after the try of this epoch is under way, or is about to begin. */
+static bool is_being_lowered(const struct state *state, uint32_t service, uint64_t epoch) {
+    const struct service *s = &state->services[service];
+    if (s->lowering.epoch != epoch) {
+        return false;
+    }
+    return s->epoch == epoch ? tries_lowering_obstacle(state, service) == NULL
+                             : s->epoch == epoch + 1 && s->execution.is_of_try &&
+                                   execution_is_open(&s->execution);
+}
+
 /* Whether the move that the watch waits for has ended. A repair counts as ended once it only
  * continues to raise capacity, and an adoption once it only owes fences. */
 static bool move_has_ended(const struct operator_watch *watch, const struct state *state) {
@@ -27,6 +39,9 @@ static bool move_has_ended(const struct operator_watch *watch, const struct stat
         return watch->epoch != 0;
     }
     const struct service *s = &state->services[service];
+    if (is_being_lowered(state, service, watch->epoch)) {
+        return false;
+    }
     bool is_over = !execution_is_open(&s->execution) || capacity_only_continues(&s->execution) ||
                    execution_owes_fences(&s->execution);
     return s->epoch > watch->epoch || (s->epoch == watch->epoch && is_over);

@@ -119,8 +119,9 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
 }
 
 /* Returns the regions in which checks with `standby: skip` are probed: the active region, and a
- * cold standby while it is raised early, or a move leads to it or away from it. An active region
- * without users is a standby again while its move is replaced, because it then lacks its parts. */
+ * cold standby while it is tried or raised early, or a move leads to it or away from it. An active
+ * region without users is a standby again while its move is replaced, because it then lacks its
+ * parts. */
 static uint32_t fully_probed_regions(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     uint32_t active = state_active_or_home(state, service);
@@ -153,7 +154,10 @@ static uint32_t fill_targets(const struct observer *observer, const struct state
                 }
                 count++;
             }
-            if (is_probed(service, r) && probe_mongo_has_members(observer->sets, s, r)) {
+            /* A member alone must not vote up a region that runs no copies. */
+            bool is_resting = capacity_is_cold(state, s, r) && (full >> r & 1) == 0;
+            if (is_probed(service, r) && !is_resting &&
+                probe_mongo_has_members(observer->sets, s, r)) {
                 if (targets != NULL) {
                     fill_set_target(state, s, r, active, &targets[count]);
                 }

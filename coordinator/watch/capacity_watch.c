@@ -109,7 +109,7 @@ static void update_peak(struct capacity_watch *watch, uint32_t ready) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
     uint32_t peak = service->peaks[watch->capacity];
     if (!service_is_managed(service) || service->active != watch->region || service->suspect.open ||
-        execution_is_open(&service->execution)) {
+        execution_is_disturbing(&service->execution)) {
         return;
     }
     if (busiest->since_ms == 0) {
@@ -242,12 +242,12 @@ static void read_next_capacity(struct poller *poller) {
     read_copies(watch);
 }
 
-/* Returns a number that changes whenever the replicas should be counted again. That is when a step
- * `scale` or `lower` ends, when the region that such a step scales becomes the active region, and
- * when an early raise begins or its suspicion ends.
- * The caller only compares the number with the previous result; the value itself means nothing. */
+/* Returns a number that changes whenever the replicas should be counted again. That is when the
+ * spec changes, when a step `scale` or `lower` ends, when the region that such a step scales
+ * becomes the active region, and when an early raise begins or its suspicion ends. The caller only
+ * compares the number with the previous result; the value itself means nothing. */
 static uint64_t count_changes(const struct state *state) {
-    uint64_t changes = 0;
+    uint64_t changes = state->spec_index;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *service = &state->services[s];
         const struct execution *execution = &service->execution;
@@ -290,7 +290,9 @@ void capacity_watch_find_facts(const struct capacity_watch *watch, uint32_t serv
     bool is_scaled = read->floor != NONE_INDEX && read->asked >= read->floor;
     *ret = (struct copies_facts){.known = !found->failed,
                                  .lacks_ready = read->lacks_ready,
+                                 .are_workers = read->are_workers,
                                  .are_unheld_workers = read->are_workers,
+                                 .least = is_scaled ? read->floor : read->asked,
                                  .restart = read->restart,
                                  .asked = read->asked,
                                  .ready = read->ready,

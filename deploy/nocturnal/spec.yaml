@@ -171,6 +171,12 @@ services:
         steps:
           - run: restore.sh scratch latest
             timeout: 25m
+      monthly-try:
+        at: 1st tue 10:00
+        time_zone: America/New_York
+        counts_as: drill
+        steps:
+          - try: standby
       monthly-drill:
         at: 2nd tue 10:00
         time_zone: America/New_York

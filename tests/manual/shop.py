@@ -191,14 +191,30 @@ def lose_the_other_region(shop):
     yield Screen("blocked", "explain shop", "cooldown")
 
 
+def try_the_standby(shop):
+    shop.apply(shop.spec())
+    shop.group.adopt("shop")
+    noctua.wait_until(lambda: shop.group.ctl("capacity", "shop", "--try", "--dry-run", check=False).returncode == 0
+                      and shop.group.detail("shop")["capacity"][0]["wanted"] == 11, 60, "a try may begin")
+    yield Screen("try", "capacity shop --try --yes", "tries us-west-2")
+    yield Screen("tried", "capacity shop", r"us-west-2 2 2 .*passed on(?!.*still raised)")
+
+
+# Each story has its own shop.
+STORIES = [(watch_a_replica_set, live_a_calm_day, run_a_runbook, lose_a_region, lose_the_other_region),
+           (try_the_standby,)]
+
+
 def play(directory, accepts=lambda name, block: True):
     """Returns each screen's block by its name. A command is repeated until `accepts` is content with its block."""
     blocks = {}
-    with contextlib.ExitStack() as running:
-        shop = Shop(directory, running)
-        for chapter in (watch_a_replica_set, live_a_calm_day, run_a_runbook, lose_a_region, lose_the_other_region):
-            for screen in chapter(shop):
-                blocks[screen.name] = wait_for_block(shop, screen, accepts)
+    for number, chapters in enumerate(STORIES):
+        with contextlib.ExitStack() as running:
+            (directory / str(number)).mkdir()
+            shop = Shop(directory / str(number), running)
+            for chapter in chapters:
+                for screen in chapter(shop):
+                    blocks[screen.name] = wait_for_block(shop, screen, accepts)
     return blocks
 
 

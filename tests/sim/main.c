@@ -29,7 +29,7 @@ static const char help[] =
     "                  [--wild] [--loss] [--rivals] [--old-features]\n"
     "                  [--all-pairs] [--random-rule] [--without-standings]\n"
     "                  [--nights] [--plain] [--on-call] [--level N] [--limits] [--trace-all]\n"
-    "                  [--long-lag] [--cooldown S]\n"
+    "                  [--long-lag] [--cooldown S] [--tries S]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -51,6 +51,8 @@ static const char help[] =
     "--nights: regions fail at random, and the score judges by what users get. With --plain home\n"
     "only dies, or nothing happens. --level keeps the group at that feature level. --limits lists\n"
     "every fault, also those that a limit forces. --trace-all adds the nodes' logs to the trace.\n"
+    "--tries: in each night, somebody tries the standby every S seconds; 0 plays the same nights\n"
+    "without tries.\n"
     "--on-call: in each night, somebody types the command of the newest page.\n"
     "--long-lag: in each night, the replica set's `max_lag` is two minutes.\n"
     "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
@@ -320,39 +322,23 @@ static void take_large_pages(char **argv) {
 
 int main(int argc, char **argv) {
     static const struct option long_options[] = {
-        {"seed", required_argument, NULL, 's'},
-        {"seeds", required_argument, NULL, 'n'},
-        {"jobs", required_argument, NULL, 'j'},
-        {"seconds", required_argument, NULL, 't'},
-        {"batch", required_argument, NULL, 'b'},
-        {"shrink", no_argument, NULL, 'k'},
-        {"without", required_argument, NULL, 'w'},
-        {"small", no_argument, NULL, 'm'},
-        {"set", no_argument, NULL, 'o'},
-        {"salt", required_argument, NULL, 'a'},
-        {"with", required_argument, NULL, 'W'},
-        {"wild", no_argument, NULL, 'i'},
-        {"all-pairs", no_argument, NULL, 'p'},
-        {"staged", required_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 'v'},
-        {"month", no_argument, NULL, 'M'},
-        {"help", no_argument, NULL, 'h'},
-        {"ready", no_argument, NULL, 'R'},
-        {"loss", no_argument, NULL, 'L'},
-        {"rivals", no_argument, NULL, '2'},
-        {"story", required_argument, NULL, 'S'},
-        {"without-standings", no_argument, NULL, 'q'},
-        {"random-rule", no_argument, NULL, 'r'},
-        {"nights", no_argument, NULL, 'N'},
-        {"plain", no_argument, NULL, 'P'},
-        {"on-call", no_argument, NULL, 'O'},
-        {"cooldown", required_argument, NULL, 'C'},
-        {"long-lag", no_argument, NULL, 'G'},
-        {"level", required_argument, NULL, 'l'},
-        {"limits", no_argument, NULL, 'I'},
-        {"trace-all", no_argument, NULL, 'V'},
-        {"old-features", no_argument, NULL, 'D'},
-        {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
+        {"jobs", required_argument, NULL, 'j'},    {"seconds", required_argument, NULL, 't'},
+        {"batch", required_argument, NULL, 'b'},   {"shrink", no_argument, NULL, 'k'},
+        {"without", required_argument, NULL, 'w'}, {"small", no_argument, NULL, 'm'},
+        {"set", no_argument, NULL, 'o'},           {"salt", required_argument, NULL, 'a'},
+        {"with", required_argument, NULL, 'W'},    {"wild", no_argument, NULL, 'i'},
+        {"all-pairs", no_argument, NULL, 'p'},     {"staged", required_argument, NULL, 'g'},
+        {"trace", no_argument, NULL, 'v'},         {"month", no_argument, NULL, 'M'},
+        {"help", no_argument, NULL, 'h'},          {"ready", no_argument, NULL, 'R'},
+        {"loss", no_argument, NULL, 'L'},          {"rivals", no_argument, NULL, '2'},
+        {"story", required_argument, NULL, 'S'},   {"without-standings", no_argument, NULL, 'q'},
+        {"random-rule", no_argument, NULL, 'r'},   {"nights", no_argument, NULL, 'N'},
+        {"plain", no_argument, NULL, 'P'},         {"on-call", no_argument, NULL, 'O'},
+        {"tries", required_argument, NULL, 'Y'},   {"cooldown", required_argument, NULL, 'C'},
+        {"long-lag", no_argument, NULL, 'G'},      {"level", required_argument, NULL, 'l'},
+        {"limits", no_argument, NULL, 'I'},        {"trace-all", no_argument, NULL, 'V'},
+        {"old-features", no_argument, NULL, 'D'},  {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
     struct sim_options options = {.seed = 1, .seconds = SEED_SECONDS_DEFAULT};
@@ -389,6 +375,11 @@ int main(int argc, char **argv) {
             break;
         case 'W':
             force_features(optarg, &options);
+            break;
+        case 'Y':
+            options.has_tries = true;
+            options.tries_s = number(optarg);
+            options.with |= WITH(CAPACITY);
             break;
         case 'C':
             options.cooldown_s = number(optarg);

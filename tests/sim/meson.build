@@ -80,6 +80,7 @@ sim_sources = files(
   'nights/score_faults.c',
   'nights/score_limits.c',
   'nights/score_writes.c',
+  'nights/tries.c',
   'outside/clusters.c',
   'outside/database.c',
   'outside/latch.c',

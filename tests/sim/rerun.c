@@ -65,6 +65,9 @@ void rerun_line(const struct sim_options *options, char ret_line[RERUN_SIZE]) {
         add(ret_line, " NIGHTS=1%s%s%s", options->is_plain ? " PLAIN=1" : "",
             options->has_on_call ? " ON_CALL=1" : "", options->has_long_lag ? " LONG_LAG=1" : "");
     }
+    if (options->has_tries) {
+        add(ret_line, " TRIES=%llu", (unsigned long long)options->tries_s);
+    }
     if (options->cooldown_s != 0) {
         add(ret_line, " COOLDOWN=%llu", (unsigned long long)options->cooldown_s);
     }

@@ -90,7 +90,11 @@ struct sim_options {
     bool has_on_call;       /* a night in which somebody types what the pages say */
     uint64_t cooldown_s;    /* of nights; 0 means the default */
     bool has_long_lag;      /* a night whose `max_lag` is longer than a step-down waits */
-    bool is_plain;          /* a night in which home only dies, or nothing happens */
+    /* Nights with capacity, in which a standby may be cold beside a replica set. Somebody tries it
+     * every `tries_s` seconds, or never if that is 0. */
+    bool has_tries;
+    uint64_t tries_s;
+    bool is_plain;     /* a night in which home only dies, or nothing happens */
     bool lists_limits; /* a line for every fault of a night, also for one that a limit forces */
     uint32_t level;    /* at which the group begins; 0: drawn, or in a night the newest real one */
     enum story_kind story;
@@ -461,6 +465,8 @@ void people_tidy(struct sim *sim);
 void people_hear_of(struct sim *sim, uint32_t service);
 /* It moves by itself; somebody may be just in time, before anything is sent. */
 void people_hear_of_decision(struct sim *sim, uint32_t service);
+/* Orders a try of the standby, by this runbook or, with NULL, by the command. */
+void people_try(struct sim *sim, const char *runbook);
 struct sim_node *people_leader(struct sim *sim); /* NULL: nobody leads */
 
 /* pollers.c */

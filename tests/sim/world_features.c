@@ -25,7 +25,7 @@ static const struct {
 static const uint32_t exclusions[] = {
     WITH(STEER_NONE) | WITH(STEER_PRIMARY) | WITH(STEER_CONFIG), /* values of one key */
     WITH(COLD) | WITH(WARM),                                     /* likewise */
-    WITH(COLD) | WITH(SET), /* a service with a replica set has no cold standby */
+    WITH(COLD) | WITH(SET), /* a spec of older levels has no such standby; see features_draw */
 };
 
 const char *feature_word(enum world_feature feature) {
@@ -96,7 +96,14 @@ void features_draw(struct sim *sim) {
         }
         bool is_drawn = chance_below(&chance, 100) < rows[i].percent && (allowed & bit) != 0;
         bool has_whole = rows[i].whole == WITH_NOTHING || world_with(sim, rows[i].whole);
-        if (is_drawn && has_whole && features_fit(sim->features | bit)) {
+        uint32_t ignored = options->has_tries && i == WITH_COLD
+                               ? WITH(SET) | WITH(STEER_NONE) | WITH(STEER_PRIMARY) |
+                                     WITH(STEER_CONFIG) | WITH(STEADY_WRITES)
+                               : 0;
+        bool is_cold_beside_set =
+            options->has_tries && world_with(sim, WITH_COLD) && i != WITH_WARM;
+        ignored |= is_cold_beside_set ? WITH(COLD) : 0;
+        if (is_drawn && has_whole && features_fit((sim->features & ~ignored) | bit)) {
             sim->features |= bit;
         }
     }

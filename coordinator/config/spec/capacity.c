@@ -37,6 +37,9 @@ static const struct value_row capacity_rows[] = {
      .standard = "none",
      .doc = "how many copies `noctuactl capacity SERVICE --standby` leaves in a region where the "
             "service isn't active"},
+    {"try", VALUE_OTHER, .schema = "{\"type\": \"boolean\"}",
+     .doc = "whether a try raises this capacity; default: true, but workers with `standby: 0` need "
+            "the key"},
 };
 const struct value_table spec_capacity_keys = {capacity_rows, ARRAY_LENGTH(capacity_rows),
                                                "a capacity"};
@@ -73,6 +76,19 @@ static void read_section(const struct service_reader *s, const struct yaml_node 
     }
 }
 
+static void read_try(const struct service_reader *s, const struct yaml_node *node,
+                     struct spec_capacity *capacity) {
+    struct choice {
+        bool is_tried;
+    } choice = {false};
+    const struct value_row row = {"try", VALUE_BOOL, VALUE_AT(struct choice, is_tried)};
+    if (node == NULL || reader_text(s, node, "try") == NULL) {
+        return;
+    }
+    value_read_text(&row, node, &choice, s->findings);
+    capacity->tried = choice.is_tried ? TRIED_ALWAYS : TRIED_NEVER;
+}
+
 static void read_one(const struct service_reader *s, const struct yaml_node *node) {
     struct spec_service *service = s->service;
     if (service->capacity_count == CAPACITY_MAX) {
@@ -92,6 +108,7 @@ static void read_one(const struct service_reader *s, const struct yaml_node *nod
         return;
     }
     capacity->has_standby = !yaml_is_none(yaml_find(node, "standby"));
+    read_try(s, yaml_find(node, "try"), capacity);
     read_section(s, node, capacity);
 }
 

@@ -9,6 +9,7 @@
 #include "config/input_pattern.h"
 #include "core/run.h"
 #include "core/schedule.h"
+#include "core/tries.h"
 
 #define TIMEOUT_MIN_MS 1000
 #define BEFORE_SWITCH_TIMEOUT_MS 600000
@@ -43,6 +44,10 @@ static const struct value_row step_rows[] = {
             "ended",
      .schema = SCHEMA_NAME},
     {"switchover", VALUE_OTHER, .doc = "likewise, as `noctuactl switchover` does",
+     .schema = SCHEMA_NAME},
+    {"try", VALUE_OTHER,
+     .doc = "raises this region, or with `standby` the one that a failover would choose, and waits "
+            "for its copies and checks. The region is lowered again when the run ends",
      .schema = SCHEMA_NAME},
     {"to", VALUE_NUMBER, AT(copies), .low = 1, .high = COPIES_MAX,
      .doc = "`scale`: the minimum number of copies"},
@@ -287,6 +292,50 @@ static void check_step_of_moves(const struct service_reader *s, const struct yam
     }
 }
 
+/* --- a runbook that tries a standby --- */
+
+static void check_tried_capacities(const struct service_reader *s, const struct yaml_node *work) {
+    const struct spec_service *service = s->service;
+    uint32_t tried = tries_capacities(service);
+    if (tried == 0) {
+        find_error_at_key(s->findings, work,
+                          "try: '%.64s' has no `capacity` that a try could raise", service->name);
+    }
+    for (uint32_t c = 0; c < service->capacity_count; c++) {
+        if ((tried >> c & 1) != 0 && !service->capacity[c].has_standby) {
+            find_error_at_key(s->findings, work,
+                              "try: the capacity '%.64s' doesn't say to how many copies a try "
+                              "lowers it again: write `standby`, or `try: false`",
+                              service->capacity[c].name);
+        }
+    }
+}
+
+static void check_step_of_try(const struct service_reader *s, const struct yaml_node *node,
+                              const struct yaml_node *work, const struct spec_runbook *runbook) {
+    const struct spec_run_step *step = &runbook->steps[runbook->step_count - 1];
+    const struct yaml_node *on_failure = yaml_find(node, "on_failure");
+    bool follows_try = runbook->step_count > 1 && runbook->steps[0].kind == RUN_TRY;
+    if (step->kind == RUN_TRY && runbook->step_count > 1) {
+        find_error_at_key(s->findings, work, "try: this must be the runbook's first step");
+    } else if (step->kind == RUN_TRY &&
+               (spec_runbook_is_of_moves(runbook) || runbook->moves == MOVES_HOLD)) {
+        find_error_at_key(
+            s->findings, work,
+            "try: a runbook that a move starts, or that holds moves, can't try a standby");
+    } else if (step->kind == RUN_TRY) {
+        check_tried_capacities(s, work);
+    } else if (follows_try && !run_step_may_follow_try(step->kind)) {
+        find_error_at_key(s->findings, work,
+                          "%s: this step would act on the active region. Only http, run, wait, "
+                          "notify and approve may follow `try`",
+                          work->key->text);
+    } else if (follows_try && on_failure != NULL && step->on_failure != FAILURE_STOP) {
+        find_error(s->findings, on_failure,
+                   "on_failure: after `try`, a failed step always stops the run");
+    }
+}
+
 /* --- steps --- */
 
 static void check_url(const struct service_reader *s, const struct yaml_node *node,
@@ -357,9 +406,10 @@ static void read_work(const struct service_reader *s, const struct yaml_node *no
         check_url(s, node, text);
     } else if (step->kind == RUN_PROGRAM) {
         check_program(s, node, text, runbook->input_count > 0);
-    } else if (run_step_moves(step->kind)) {
+    } else if (run_step_moves(step->kind) ||
+               (step->kind == RUN_TRY && !text_equal(text, TRY_ANY_STANDBY))) {
         check_region(s, node, text);
-    } else if (step->kind != RUN_APPROVE && step->kind != RUN_NOTIFY) {
+    } else if (step->kind == RUN_SCALE || step->kind == RUN_RESTART) {
         check_capacity(s, node, text);
     }
 }
@@ -410,7 +460,7 @@ static void read_step(const struct service_reader *s, const struct yaml_node *no
     if (work == NULL) {
         find_error(s->findings, node,
                    "this step does nothing: it needs approve, wait, http, scale, restart, run, "
-                   "notify, failover or switchover");
+                   "notify, failover, switchover or try");
         return;
     }
     if (choice.second != NULL) {
@@ -436,6 +486,7 @@ static void read_step(const struct service_reader *s, const struct yaml_node *no
         step->on_failure = FAILURE_STOP; /* no person is there to be asked */
     }
     check_step_of_moves(s, node, work, runbook);
+    check_step_of_try(s, node, work, runbook);
 }
 
 /* Reads a runbook that is written as a mapping instead of a plain list of steps. Returns false

@@ -84,6 +84,11 @@ void history_add_move(struct apply *a, uint32_t service) {
     assert(service < a->state->spec.service_count);
     const struct service *s = &a->state->services[service];
     const struct execution *execution = &s->execution;
+    /* Routine work must not push the moves out of the history. */
+    if (execution->is_of_try &&
+        (execution->kind != EXECUTION_TRY || execution->result == RESULT_DONE)) {
+        return;
+    }
     struct move *move = &a->state->moves[a->state->move_count % MOVE_MAX];
     a->state->move_count++;
     memset(move, 0, sizeof *move);
@@ -259,6 +264,7 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
     }
     if (error == CORE_OK) {
         repairs_withdraw(&a);
+        tries_follow(&a);
         before_switch_follow_pauses(&a);
     }
     state->applied_index = index;

@@ -223,6 +223,9 @@ enum core_error apply_slot(struct apply *a);
 /* Called after a switch that changed the active region or released the service. A runbook can ask,
  * with its key `after`, to be run after a move. This function marks such runbooks as due. */
 void slots_note_move(struct apply *a, uint32_t service);
+/* Records that `count` runs of the runbook didn't begin, the last one at `last_ms`. */
+void slots_note_missed(struct apply *a, uint32_t service, uint32_t runbook, uint32_t count,
+                       uint64_t last_ms, const char *why);
 
 /* before_switch.c */
 /* Starts the runbook that belongs to the move's step `before_switch`. Called while the INTENT
@@ -242,6 +245,8 @@ void before_switch_note_report(struct apply *a, const struct run *run);
 /* Called when votes have changed, or a node has fallen silent. A run can't be trusted to have made
  * a store read-only in a region that died during the run, or just before it ended. */
 void before_switch_note_health(struct apply *a);
+/* Notes which of the regions whose store may still be writable have shown signs of life. */
+void before_switch_note_returns(struct state *state, uint32_t service);
 /* Called while SWITCH is applied, just before the active region changes. Updates the set of regions
  * in which a database may be writable. */
 void before_switch_note_switch(struct apply *a, uint32_t service);
@@ -338,5 +343,20 @@ static inline uint64_t committed_time_nonzero(const struct state *state) {
 static inline uint32_t majority(uint32_t count) {
     return count / 2 + 1;
 }
+
+/* --- tries (core/tries.h) --- */
+
+/* Returns true if the service's standby may be scaled down now. That requires that the active
+ * region isn't suspected, the service isn't half-moved, no operation is open, and the cooldown
+ * after the last move is over. */
+bool may_lower_standby(const struct state *state, uint32_t service);
+/* Whether some service is moving to the region, and may need the quota that a try would take. */
+bool tries_is_region_needed(const struct state *state, uint32_t region);
+/* Called when a try has been opened, and when any execution has ended. */
+void tries_note_open(struct apply *a, uint32_t service);
+void tries_note_end(struct apply *a, uint32_t service);
+/* Called after every entry. Ends each try and its run if their conditions no longer hold. */
+void tries_follow(struct apply *a);
+enum core_error apply_lower(struct apply *a);
 
 #endif

@@ -14,6 +14,7 @@
 #include "core/capacity.h"
 #include "core/errors.h"
 #include "core/move.h"
+#include "core/tries.h"
 #include "plan_rules.h"
 #include "words.h"
 
@@ -247,9 +248,10 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
     assert(service < a->state->spec.service_count);
     assert(plan->count <= STEP_MAX);
     struct service *s = &a->state->services[service];
-    bool has_untouched_zones = execution_is_open(&s->execution) || s->half_moved
-                                   ? s->execution.has_untouched_zones
-                                   : s->debt_count == 0;
+    bool may_have_touched =
+        (execution_is_open(&s->execution) && !s->execution.is_of_try) || s->half_moved;
+    bool has_untouched_zones =
+        may_have_touched ? s->execution.has_untouched_zones : s->debt_count == 0;
     execution_give_way(a, service, ENDING_GAVE_WAY);
     if (state_has(a->state, FEATURE_LASTING_RAISE)) {
         s->raise = capacity_last_raise(a->state, service);
@@ -415,10 +417,7 @@ static bool epoch_is_right(const struct state *state, const struct service *serv
            (may_leap || c->epoch - service->epoch <= (may_jump ? ADOPT_EPOCHS_MAX : 1));
 }
 
-/* Returns true if the service's standby may be scaled down now. That requires that the active
- * region isn't suspected, the service isn't half-moved, no operation is open, and the cooldown
- * after the last move is over. */
-static bool may_lower_standby(const struct state *state, uint32_t service) {
+bool may_lower_standby(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     return !s->suspect.open && !s->half_moved && !execution_is_open(&s->execution) &&
            state->time_ms >= policy_cooldown_end_ms(state, service);
@@ -434,13 +433,19 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
         (c->overrules && !service_awaits_adoption(s))) {
         return CORE_MALFORMED;
     }
+    if (c->kind == EXECUTION_TRY && !state_has(state, FEATURE_TRIES)) {
+        return CORE_NOT_SUPPORTED;
+    }
     if (!adopt && !service_is_managed(s)) {
         return CORE_NOT_ADOPTED;
     }
     if (move_holds_operation(s, c->kind)) {
         return CORE_IN_PROGRESS;
     }
-    if (c->kind == EXECUTION_STANDBY && !may_lower_standby(state, service)) {
+    if (execution_kind_scales_standby(c->kind) && !may_lower_standby(state, service)) {
+        return CORE_GATE;
+    }
+    if (c->kind == EXECUTION_TRY && tries_obstacle(state, service, to) != NULL) {
         return CORE_GATE;
     }
     if (c->spec_index != state->spec_index || !epoch_is_right(state, s, c)) {
@@ -499,6 +504,9 @@ enum core_error move_open(struct apply *a, const struct command_move *c,
     }
     struct execution *execution = open_execution(a, service, to, c->kind, c->epoch, &c->plan);
     service_take_back(a->state, service);
+    if (c->kind == EXECUTION_TRY) {
+        tries_note_open(a, service);
+    }
     if (execution->is_ruled || !execution_is_preparing(execution)) {
         /* The person's operation replaces any open suspicion. */
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);

@@ -139,6 +139,7 @@ static void execution_end(struct apply *a, uint32_t service) {
     (void)TEXT_COPY(event->to, region_name(a->state, execution->to));
     event->value = execution->result;
     history_add_move(a, service);
+    tries_note_end(a, service);
     runs_note_end(a, service);
 }
 
@@ -167,6 +168,7 @@ void execution_give_way(struct apply *a, uint32_t service, enum move_ending endi
     if (execution->has_stages && !execution->withdrawn && execution_is_moving(execution)) {
         execution->gave_way = true;
     }
+    execution->cancelled = execution->cancelled || execution->is_of_try;
     /* An adoption that only owes fences has succeeded, so its open steps don't count as failed. */
     bool owes_fences = execution_owes_fences(execution);
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -210,10 +212,11 @@ void execution_withdraw(struct apply *a, uint32_t service, const char *why) {
     execution_settle(a, service);
 }
 
-/* Returns true if the execution is being cancelled or its switch has failed. No users will then
- * come to the destination, so there is no need to scale it up any further. */
+/* Returns true if the execution is being cancelled, or its switch or its try has failed. No users
+ * will then come to the destination, so there is no need to scale it up any further. */
 static bool needs_no_capacity(const struct execution *execution) {
-    const struct step *change = execution_find_step(execution, STEP_SWITCH);
+    const struct step *change = execution_find_step(
+        execution, execution->kind == EXECUTION_TRY ? STEP_CAPACITY : STEP_SWITCH);
     bool has_failed = change != NULL && step_is_ended(change->phase) && change->phase != STEP_DONE;
     return has_failed || execution->phase == EXECUTION_CANCELLING;
 }

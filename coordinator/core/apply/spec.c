@@ -147,10 +147,7 @@ static void reindex_raised_early(struct service *service, const struct spec *fro
                                  const struct spec *to) {
     uint32_t index = spec_find_service(to, service->name);
     const struct spec_service *spec = &to->services[index];
-    bool has_standby = false;
-    for (uint32_t i = 0; i < spec->capacity_count; i++) {
-        has_standby = has_standby || spec->capacity[i].has_standby;
-    }
+    bool has_standby = spec_has_standby(spec);
     service->raised_early = new_region_bits(from, to, service->raised_early);
     for (uint32_t r = 0; r < to->region_count; r++) {
         if (!has_standby || !spec_may_serve(to, index, r)) {

@@ -45,7 +45,7 @@ enum core_error apply_ruling(struct apply *a) {
         return CORE_NOT_SUPPORTED;
     }
     if (!state_has(state, FEATURE_OLD_PRIMARIES) &&
-        (c->ruling.has_old_primary || c->ruling.loss_ms != 0)) {
+        (c->ruling.has_old_primary || c->ruling.was_down_to_promote || c->ruling.loss_ms != 0)) {
         return CORE_NOT_SUPPORTED;
     }
     if (c->service >= state->spec.service_count) {
@@ -64,6 +64,9 @@ enum core_error apply_ruling(struct apply *a) {
         s->execution.is_turn_rejected = false; /* the person has answered another question */
     }
     s->ruling = c->ruling;
+    if (s->ruling.url_has_worked) {
+        before_switch_note_returns(a->state, c->service);
+    }
     bool has_late_writers = s->ruling.epoch == 0 && s->ruling.loss_ms == RULING_LOSS_UNKNOWN;
     struct move *ended = has_late_writers ? find_in_history(state, s) : NULL;
     if (ended != NULL) {

@@ -81,10 +81,10 @@ static bool is_clearly_better(const struct situation *is, uint32_t r) {
 /* Whether region `r` fails too many probes to be the destination. Its error rate must be clearly
  * below that of the users' region in two cases: `r` is sick (it fails many probes), or the users'
  * region is sick and `r` isn't already the move's destination. */
-static bool has_too_many_errors(const struct situation *is, uint32_t r) {
+static bool has_too_many_errors(const struct judging *j, uint32_t r) {
+    const struct situation *is = j->is;
     bool are_users_sick = is->regions[is->users].standing == STANDING_SICK;
-    bool must_compare =
-        is->regions[r].standing == STANDING_SICK || (are_users_sick && !is_destination(is, r));
+    bool must_compare = is_sick(j, r) || (are_users_sick && !is_destination(is, r));
     return must_compare && !is_clearly_better(is, r);
 }
 

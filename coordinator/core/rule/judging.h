@@ -55,7 +55,7 @@ struct objection {
 struct notes {
     bool is_lost;
     uint64_t trial_ms, certain_ms, retry_ms;
-    bool has_come_back, url_has_worked;
+    bool has_come_back, url_has_worked, was_down_to_promote;
     uint64_t loss_ms;
     struct region_notes regions[REGION_MAX];
 };
@@ -140,6 +140,8 @@ enum reason why_unsteady(const struct judging *j, uint32_t r);
 /* Whether the region is steady, or is the destination of a switchover whose person has accepted the
  * reason for which it isn't. */
 bool is_steady_or_accepted(const struct judging *j, uint32_t r);
+/* Whether the region has errors that its promotion in the open move doesn't explain. */
+bool is_sick(const struct judging *j, uint32_t r);
 /* Whether all of the region's copies (pods, tasks or instances) are ready. */
 bool has_copies(const struct judging *j, uint32_t r);
 /* Whether the time for the region's copies to start, `ready_within`, has run out. Returns false

@@ -99,6 +99,14 @@ static uint64_t find_excuse_ms(const struct situation *is, uint32_t r) {
     return until_ms > is->now_ms || is_back ? until_ms : 0;
 }
 
+/* Returns the new value of `was_down_to_promote`, which lasts as long as the move. */
+static bool find_was_down_to_promote(const struct situation *is) {
+    uint32_t to = is->move.to;
+    bool is_down_now =
+        is->move.is_runbook_active && is->regions[to].is_changing && is_voted_down(is, to);
+    return is_leaving(is) && (is_down_now || (is->last->was_down_to_promote && !is_new_move(is)));
+}
+
 /* --- How well the users' region serves --- */
 
 /* After the step `switch`, the nodes no longer run the old region's checks that have
@@ -344,6 +352,7 @@ void notes_update(const struct situation *is, struct notes *ret) {
         note_doubt(is, r, &ret->regions[r]);
     }
     ret->url_has_worked = find_url_has_worked(is);
+    ret->was_down_to_promote = find_was_down_to_promote(is);
     ret->trial_ms = find_trial_ms(is);
     ret->certain_ms = find_certain_ms(is, ret);
     note_backoff(is, ret);

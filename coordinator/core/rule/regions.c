@@ -29,6 +29,11 @@ bool is_steady_or_accepted(const struct judging *j, uint32_t r) {
     return is_destination(j->is, r) && (j->waived & REASON_BIT(why_unsteady(j, r))) != 0;
 }
 
+bool is_sick(const struct judging *j, uint32_t r) {
+    bool is_explained = is_destination(j->is, r) && j->notes->was_down_to_promote;
+    return j->is->regions[r].standing == STANDING_SICK && !is_explained;
+}
+
 bool has_copies(const struct judging *j, uint32_t r) {
     const struct situation *is = j->is;
     return is->regions[r].has_copies || (is_destination(is, r) && is->move.has_all_copies);

@@ -38,6 +38,7 @@ static void judge_move(const struct situation *is, const struct notes *notes,
     ruling->is_lost = notes->is_lost;
     ruling->waived = j.waived;
     ruling->has_old_primary = is->has_old_primary;
+    ruling->was_down_to_promote = notes->was_down_to_promote;
     ruling->loss_ms = notes->loss_ms;
     ruling->to = choice.to;
     ruling->allowance = permit.allowance;
@@ -137,7 +138,7 @@ void rule_fit_to_level(const struct state *state, struct ruling *ruling) {
         ruling->url_works = ruling->url_has_worked = false;
     }
     if (!state_has(state, FEATURE_OLD_PRIMARIES)) {
-        ruling->has_old_primary = false;
+        ruling->has_old_primary = ruling->was_down_to_promote = false;
         ruling->loss_ms = 0;
     }
     if (state_has(state, FEATURE_RULE_ROWS)) {

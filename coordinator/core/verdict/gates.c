@@ -38,8 +38,7 @@ static uint32_t services_at_region(const struct state *state, uint32_t service, 
         /* Another service that is moving to this region is counted too. The exception is a
          * switchover that still waits for its copies to start: it is counted only once its cut-over
          * can begin. */
-        bool moving = execution_is_open(&other->execution) && other->execution.to == region &&
-                      other->execution.kind != EXECUTION_STANDBY &&
+        bool moving = execution_is_disturbing(&other->execution) && other->execution.to == region &&
                       !execution_is_preparing(&other->execution);
         count += s != service && (moving || (other->adopted && other->active == region));
     }

@@ -19,6 +19,7 @@
 #include "core/rule.h"
 #include "core/rule_rows.h"
 #include "core/schedule.h"
+#include "core/tries.h"
 #include "plan_rules.h"
 #include "policy_round.h"
 
@@ -511,6 +512,18 @@ static void propose_raises(struct policy_round *r) {
     }
 }
 
+static void propose_lowerings(struct policy_round *r) {
+    for (uint32_t s = 0; s < r->state->spec.service_count; s++) {
+        struct command *command = tries_lowering_is_due(r->state, s, r->input->wall_ms)
+                                      ? add_proposal(r, COMMAND_LOWER)
+                                      : NULL;
+        if (command != NULL) {
+            command->lower =
+                (struct command_lower){r->state->spec_index, r->state->services[s].epoch + 1, s};
+        }
+    }
+}
+
 /* Proposes what follows from the committed rulings, except for the services in the bitmask
  * `changing`, whose rulings are out of date. */
 static void follow_rulings(struct policy_round *r, uint64_t changing) {
@@ -522,7 +535,7 @@ static void follow_rulings(struct policy_round *r, uint64_t changing) {
             continue;
         }
         propose_turn(r, s);
-        if (execution->phase == EXECUTION_DECIDED &&
+        if (execution->phase == EXECUTION_DECIDED && execution_is_disturbing(execution) &&
             (execution->automatic || !execution->is_ruled)) {
             propose_lapse(r, s);
         } else if (state->services[s].suspect.open) {
@@ -543,9 +556,9 @@ static void follow_rulings(struct policy_round *r, uint64_t changing) {
         }
     }
     if (r->out->count == 0) {
-        /* An early raise must not take the place of another entry, so it gets a round of its own.
-         */
+        /* These must not take the place of another entry, so they get a round of their own. */
         propose_raises(r);
+        propose_lowerings(r);
     }
 }
 

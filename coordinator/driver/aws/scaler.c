@@ -54,6 +54,7 @@ struct operation {
     struct error settings_error;
     enum capacity_aim aim;
     uint32_t number;
+    uint32_t then_desired; /* for a second change, or NONE_INDEX; see prepare_change */
     /* The index of the read request that is under way. While the change is being sent or the load
      * balancers are asked, it equals the number of read requests (scaler->kind->question_count). */
     unsigned question;
@@ -339,6 +340,20 @@ static void learn_time(struct operation *op, const struct http_response *respons
     op->asked_ms = op->now_ms > passed_ms ? op->now_ms - passed_ms : 0;
 }
 
+/* Runs after AWS has accepted a change. */
+static void continue_change(struct operation *op) {
+    const struct scaler_numbers numbers = {
+        .floor = NONE_INDEX, .ceiling = NONE_INDEX, .desired = op->then_desired};
+    if (op->then_desired == NONE_INDEX) {
+        end_accepted(op, "written");
+        return;
+    }
+    op->then_desired = NONE_INDEX;
+    buffer_clear(&op->request.body);
+    op->scaler->kind->change(&op->location, &numbers, &op->request);
+    queue_request(op);
+}
+
 static void on_scaler_reply(void *context, const struct aws_reply *reply) {
     struct operation *op = context;
     const struct http_response *http = reply->http;
@@ -354,7 +369,7 @@ static void on_scaler_reply(void *context, const struct aws_reply *reply) {
         error = driver_error_as_retryable(&reply->error);
     }
     if (error.code == ERROR_OK && is_changing(op)) {
-        end_accepted(op, "written");
+        continue_change(op);
         return;
     }
     if (error.code == ERROR_OK) {
@@ -435,6 +450,13 @@ static bool prepare_change(struct operation *op) {
         end_accepted(op, "it is so already");
         return false;
     }
+    /* Lower the minimum first, and the desired count in a second request. If the first arrives
+     * late, it stops no instance. If the second does, a raise has restored the minimum, and AWS
+     * refuses a desired count below the minimum. */
+    if (op->aim == CAPACITY_LOWERED && numbers.floor != NONE_INDEX) {
+        op->then_desired = numbers.desired;
+        numbers.desired = NONE_INDEX;
+    }
     op->scaler->kind->change(&op->location, restarts ? NULL : &numbers, &op->request);
     return true;
 }
@@ -480,7 +502,7 @@ static struct operation *begin_operation(struct driver *driver,
     op->aim = aim;
     op->number = target->number;
     op->rehearses = target->rehearses && aim == CAPACITY_RAISED;
-    op->reading.floor = NONE_INDEX;
+    op->reading.floor = op->then_desired = NONE_INDEX;
     op->reading.rehearsed = op->rehearses ? op->number : 0;
     op->asked_ms_ago = target->asked_ms_ago;
     op->begun_ms = clock_boottime_ms(scaler->clock);

@@ -98,6 +98,23 @@ static void check_owner(const json_t *json, const char *what, struct capacity_se
     }
 }
 
+/* A ScaledObject with the annotation `paused-replicas` has no autoscaler. KEDA then sets the
+ * workload's number itself, whenever it reconciles. */
+static void check_paused_keda(const json_t *object, struct capacity_seen *seen) {
+    size_t i;
+    const json_t *entry;
+    json_array_foreach(part_of(object, "metadata", "managedFields"), i, entry) {
+        if (text_starts_with(json_member_text(entry, "manager"), "keda") &&
+            owns(entry, "f:replicas")) {
+            driver_caution(
+                seen,
+                "KEDA has set the number, and would undo a raise: remove `paused-replicas` from "
+                "its ScaledObject, and set minReplicaCount to what a move asks for" IF_HARMLESS);
+            return;
+        }
+    }
+}
+
 /* Returns "Argo CD" or "Flux" if that tool wrote this entry of managedFields, and otherwise NULL.
  * These tools revert changes that others make. Flux's helm-controller is left out, because by
  * default it writes only during an upgrade, as Helm does. */
@@ -261,6 +278,9 @@ void kubernetes_add_cautions(const struct kubernetes_reading *reading, const jso
             check_owner(reading->object, "workload", seen);
             check_owner(reading->autoscaler, "autoscaler", seen);
             check_manifest(reading->object, "f:replicas", seen);
+        }
+        if (!seen->holds && reading->autoscaler == NULL) {
+            check_paused_keda(reading->object, seen);
         }
         if (seen->copies.floor < number) {
             check_manifest(reading->autoscaler, "f:minReplicas", seen);

@@ -9,6 +9,7 @@ explain_concerns_sources = files(
   'outage.c',
   'runs.c',
   'targets.c',
+  'tries.c',
   'turns.c',
   'writes.c',
 )

@@ -10,6 +10,7 @@
 #include "core/pending.h"
 #include "explain/concern.h"
 #include "explain/target_advice.h"
+#include "explain/decision.h"
 #include "explain/dns.h"
 #include "explain/course.h"
 #include "explain/waiting_steps.h"
@@ -68,7 +69,7 @@ static bool describe_if_stopped(const struct facts *facts, uint32_t service,
     bool open = execution_is_open(execution);
     bool stopped = execution->phase == EXECUTION_ENDED && execution->result == RESULT_STOPPED;
     bool half_moved = ending_left_half_moved(facts->state, service);
-    if (!half_moved && !stopped && (!open || step == NULL)) {
+    if (execution->is_of_try || (!half_moved && !stopped && (!open || step == NULL))) {
         return false;
     }
     concern->region = region_left(execution);
@@ -148,7 +149,8 @@ static void say_why_step_waits(const struct facts *facts, const struct service *
 bool concern_step_waits(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct waiting_facts *waiting = &facts->waiting[service];
-    if (!execution_is_open(&s->execution) || waiting->step >= s->execution.step_count) {
+    if (!execution_is_open(&s->execution) || s->execution.is_of_try ||
+        waiting->step >= s->execution.step_count) {
         return false;
     }
     const struct step *step = &s->execution.steps[waiting->step];
@@ -234,9 +236,20 @@ static void say_moving(const struct facts *facts, uint32_t service, struct conce
 static bool has_left_dead_region(const struct facts *facts, uint32_t service) {
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
-    return execution->kind == EXECUTION_FAILOVER && execution->result == RESULT_DONE &&
-           execution->from != s->active && execution->from < facts->state->spec.region_count &&
+    return execution->kind == EXECUTION_FAILOVER && execution->turn != TURN_UNDO &&
+           execution->result == RESULT_DONE && execution->from != s->active &&
+           execution->from < facts->state->spec.region_count &&
            outage_looks_down(facts, service, execution->from);
+}
+
+/* A failover out of a region whose public URL works waits for a destination that is fully ready.
+ * The application may be dead all the same, so the first page says how to end that wait. */
+static void offer_to_hurry(const struct facts *facts, uint32_t service, struct concern *concern) {
+    struct decision decision;
+    if (decision_find(facts, service, &decision) && decision.kind == DECISION_URL) {
+        concern_say(concern->page, ", and waits: %s. %s: %s", decision.why, decision.opening,
+                    decision.command);
+    }
 }
 
 bool concern_moving(const struct facts *facts, uint32_t service, struct concern *concern) {
@@ -281,5 +294,6 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
                 just_ended ? "has ended its move" : "is moving", to,
                 just_ended ? result : ", and you are paged if that fails", concern->text,
                 CLOCK_OF(execution->start_wall_ms));
+    offer_to_hurry(facts, service, concern);
     return true;
 }

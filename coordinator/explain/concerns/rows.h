@@ -22,6 +22,10 @@ concern_test concern_blocked, concern_down, concern_approval, concern_suspect, c
 concern_test concern_database_roles;
 /* early_raise.c */
 concern_test concern_standby_raised;
+
+/* tries.c */
+concern_test concern_tried;
+concern_test concern_left_raised;
 /* errors.c */
 concern_test concern_standby_errors;
 /* group.c */

@@ -229,7 +229,7 @@ bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
     const struct spec_mongo *mongo = &state->spec.services[service].mongo;
     struct mongo_view view;
     if (!spec_promotes(mongo) || !service_is_managed(s) || s->half_moved ||
-        execution_is_open(&s->execution) || facts->policy == NULL) {
+        execution_is_disturbing(&s->execution) || facts->policy == NULL) {
         return false;
     }
     /* A dead region always loses its primary. The outage's own page has the command that helps. */
@@ -292,7 +292,7 @@ bool concern_unprepared(const struct facts *facts, uint32_t service, struct conc
     const struct service *s = &facts->state->services[service];
     const struct spec_service *spec = &facts->state->spec.services[service];
     if (!spec_has_latch(spec) || !service_is_managed(s) || s->armed || s->active != spec->home ||
-        execution_is_open(&s->execution)) {
+        execution_is_disturbing(&s->execution)) {
         return false;
     }
     concern_say(concern->text, "its latch is not prepared for the next outage");

@@ -15,6 +15,7 @@
 #include "explain/concern.h"
 #include "explain/course.h"
 #include "explain/held_move.h"
+#include "explain/open_facts.h"
 #include "explain/past.h"
 #include "explain/target_advice.h"
 #include "explain/waiting_steps.h"
@@ -159,6 +160,23 @@ static struct ending find_recent_turn(const struct facts *facts, const char *ser
     return ending_of(state, NULL);
 }
 
+/* Appends why the runbook `before_switch` of the move has failed, if it has. */
+static void say_failed_run(const struct facts *facts, const struct move *move,
+                           char text[CONCERN_TEXT_SIZE]) {
+    for (uint32_t i = 0; i < facts->state->run_count; i++) {
+        const struct run *run = &facts->state->runs[i];
+        bool is_of_move = run->epoch == move->epoch && text_equal(run->service, move->service);
+        for (uint32_t n = 0; is_of_move && n < run->step_count; n++) {
+            if (run->steps[n].phase == RUN_STEP_FAILED) {
+                concern_say(text, ". Run %" PRIu64 " of %s failed at step %" PRIu32 ": %s",
+                            run->number, run->runbook, n + 1,
+                            DETAIL_OF_RUN(facts, run, &run->steps[n]));
+                return;
+            }
+        }
+    }
+}
+
 static bool was_given_up(const struct facts *facts, uint32_t service, enum move_ending kind,
                          struct concern *concern) {
     const struct state *state = facts->state;
@@ -172,6 +190,7 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
     concern->since_wall_ms = ended_wall_ms(state, ending.move);
     concern->news = ending.move->epoch;
     ending_say(&ending, concern->text);
+    say_failed_run(facts, ending.move, concern->text);
     if (course_judge(facts, service, &course)) {
         concern_say(concern->text, ". Epoch %" PRIu64 " is under way: ", s->execution.epoch);
         course_say(&course, concern->text);
@@ -248,7 +267,6 @@ static uint32_t find_writable_region(const struct facts *facts, uint32_t service
     for (uint32_t r = 0; found == NONE_INDEX && s->unfenced >> r != 0; r++) {
         bool answers = (s->unfenced_back >> r & 1) != 0 || votes_say_alive(state, service, r) ||
                        lacks_only_members(facts, service, r) ||
-                       (s->ruling.url_works && r == move_users_region(s)) ||
                        (capacity_is_cold(state, service, r) && !region_is_silent(state, r));
         found = (s->unfenced >> r & 1) != 0 && r != s->active && answers ? r : NONE_INDEX;
     }

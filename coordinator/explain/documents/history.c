@@ -117,7 +117,7 @@ static json_t *event_sentence(const struct event *event) {
     case EVENT_BLOCKED:
         return blocked_sentence(event);
     case EVENT_DECIDED:
-        if (event->value == EXECUTION_STANDBY) {
+        if (event->value == EXECUTION_STANDBY || event->value == EXECUTION_TRY) {
             return document_format("epoch %" PRIu64 ", the copies in %s; %s stays active",
                                    event->epoch, event->to, event->region);
         }
@@ -312,10 +312,33 @@ static void append_done_but_open(const struct state *state, const struct history
     document_append(rows, move_row(state, &move));
 }
 
+/* A try that has passed gets no row in the history, but `--wait` needs one. */
+static void append_passed_try(const struct state *state, const struct history_query *query,
+                              json_t *rows) {
+    uint32_t service =
+        query->service == NULL ? NONE_INDEX : state_find_service(state, query->service);
+    for (uint32_t i = 0; service != NONE_INDEX && i < state->services[service].try_count; i++) {
+        const struct try_record *record = &state->services[service].tries[i];
+        if (record->epoch != query->epoch || record->has_failed || record->is_of_move) {
+            continue;
+        }
+        struct move move = {.epoch = record->epoch,
+                            .index = state->applied_index,
+                            .wall_ms = record->wall_ms - record->took_ms,
+                            .took_ms = record->took_ms,
+                            .kind = EXECUTION_TRY,
+                            .result = RESULT_DONE};
+        (void)TEXT_COPY(move.service, query->service);
+        (void)TEXT_COPY(move.to, record->region);
+        document_append(rows, move_row(state, &move));
+    }
+}
+
 /* Returns the moves that match the query, newest first. */
 static json_t *history_moves(const struct state *state, const struct history_query *query) {
     json_t *rows = json_array();
     append_done_but_open(state, query, rows);
+    append_passed_try(state, query, rows);
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
         bool fits = service_matches(query, move->service) &&

@@ -8,6 +8,7 @@
 #include "core/capacity.h"
 #include "core/pace.h"
 #include "core/steady.h"
+#include "core/tries.h"
 #include "explain/copies.h"
 #include "explain/dns.h"
 #include "explain/documents.h"
@@ -70,6 +71,9 @@ static json_t *text_after_step(const struct facts *facts, const struct move_prev
     if (kind == STEP_WRITE && facts_writes_alone(facts, preview)) {
         return document_text("w:1");
     }
+    if (kind == STEP_CAPACITY && preview->kind == EXECUTION_TRY) {
+        return document_text("all ready");
+    }
     if (step_kinds[kind].then != NULL) {
         return document_text(step_kinds[kind].then);
     }
@@ -78,7 +82,10 @@ static json_t *text_after_step(const struct facts *facts, const struct move_prev
         uint32_t copies = kind == STEP_LOWER
                               ? state->spec.services[preview->service].capacity[capacity].standby
                               : capacity_wanted(state, preview->service, capacity);
-        return document_text(DIGITS_OF(copies));
+        uint32_t standby = state->spec.services[preview->service].capacity[capacity].standby;
+        return preview->kind == EXECUTION_TRY
+                   ? document_format("%" PRIu32 " -> %" PRIu32, copies, standby)
+                   : document_text(DIGITS_OF(copies));
     }
     if (kind == STEP_ADOPT) {
         eid_format(fence, state->services[preview->service].name,
@@ -137,6 +144,10 @@ uint64_t document_usual_step_ms(const struct spec_service *spec, enum step_kind 
 static uint64_t expected_ms(const struct facts *facts, const struct move_preview *preview) {
     const struct state *state = facts->state;
     uint64_t sum_ms = 0;
+    const struct try_record *last = tries_find_record(state, preview->service, preview->to);
+    if (preview->kind == EXECUTION_TRY && last != NULL && last->start_ms != 0) {
+        return last->start_ms;
+    }
     for (uint64_t i = 0; i < MOVE_MAX && i < state->move_count; i++) {
         const struct move *move = &state->moves[(state->move_count - 1 - i) % MOVE_MAX];
         bool alike = execution_kind_moves(preview->kind) ? execution_kind_moves(move->kind)
@@ -213,6 +224,12 @@ json_t *document_plan(const struct facts *facts, const struct move_preview *prev
     document_set(object, "skipped", document_gate_words(preview->skipped_gates));
     json_t *warnings = document_write_warnings(facts, preview);
     dns_append_warnings(facts, preview, warnings);
+    if (preview->kind == EXECUTION_TRY) {
+        document_append(
+            warnings,
+            document_text(
+                "These copies use the real database, and run their migrations and timers."));
+    }
     document_set(object, "warnings", warnings);
     document_set(object, "forced", document_forced(facts, preview));
     return object;

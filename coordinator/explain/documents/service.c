@@ -28,6 +28,7 @@
 #include "explain/open_facts.h"
 #include "explain/operation.h"
 #include "explain/set_choices.h"
+#include "explain/tries.h"
 #include "explain/words.h"
 
 static json_t *opinions_row(const struct facts *facts, uint32_t service, uint32_t region) {
@@ -414,6 +415,8 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "mongo", document_replica_set(facts, service));
     document_set(object, "databases", document_databases(facts, service));
     document_set(object, "capacity", document_capacities(facts, service));
+    document_set(object, "tries", document_tries(facts, service));
+    document_set(object, "owed_lowering", document_owed_lowering(facts, service));
     document_set(object, "dns_answers", dns_document_answers(facts, service));
     document_set(object, "users", served_document(facts, service));
     document_set(object, "backups", document_append_backups(facts, service, json_array()));

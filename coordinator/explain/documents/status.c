@@ -269,6 +269,7 @@ static json_t *move_of_service(const struct facts *facts, uint32_t service) {
     document_set(move, "phase",
                  document_text(execution_is_preparing(execution)              ? "preparing"
                                : open && execution->kind == EXECUTION_STANDBY ? "lowering"
+                               : open && execution->kind == EXECUTION_TRY     ? "trying"
                                : open && !execution_is_moving(execution) &&
                                        !execution_is_repairing(execution)
                                    ? "raising"

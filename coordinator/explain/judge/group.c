@@ -131,7 +131,7 @@ uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service) {
 bool service_is_shown_moving(const struct service *service) {
     const struct execution *execution = &service->execution;
     return move_holds_failover(service, true) ||
-           (execution_is_open(execution) && !service->suspect.open &&
+           (execution_is_open(execution) && !execution->is_of_try && !service->suspect.open &&
             !execution_owes_fences(execution));
 }
 

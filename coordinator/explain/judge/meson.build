@@ -29,6 +29,7 @@ explain_judge_sources = files(
   'set_forced.c',
   'set_writes.c',
   'target_advice.c',
+  'tries.c',
   'users.c',
   'waiting_steps.c',
 )

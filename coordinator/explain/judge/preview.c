@@ -20,6 +20,8 @@
 #include "explain/held_move.h"
 #include "explain/replica_set.h"
 #include "explain/dns.h"
+#include "core/tries.h"
+#include "explain/tries.h"
 
 uint32_t preview_judge_regions(const struct facts *facts, uint32_t service,
                                enum gate why_not[REGION_MAX]) {
@@ -43,6 +45,12 @@ uint32_t preview_first_standby(const struct state *state, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];
     bool is_at_home = state->services[service].active == spec->home;
     return is_at_home && spec->target_count > 0 ? spec->targets[0] : spec->home;
+}
+
+uint32_t preview_choose_tried(const struct facts *facts, uint32_t service) {
+    enum gate why_not[REGION_MAX];
+    uint32_t chosen = preview_choose_standby(facts, service, why_not);
+    return chosen != NONE_INDEX ? chosen : preview_first_standby(facts->state, service);
 }
 
 /* Evaluates the gates like policy_read_gates, and returns the failing ones as bits. For an
@@ -175,16 +183,17 @@ static void store_set_view(const struct facts *facts, const struct mongo_view *v
     preview->forced_member = verdict.declared ? verdict.member : NONE_INDEX;
 }
 
-/* Evaluates the gates for the operation that scales a standby down. Even if a person asks for it,
- * that operation is allowed only while there is no pause, veto, maintenance, cooldown, open
- * operation or suspicion. No other gate applies. */
+/* Evaluates the gates for a try, or for the operation that scales a standby down. Even if a person
+ * asks for it, such an operation is allowed only while there is no pause, veto, maintenance,
+ * cooldown, open operation or suspicion. No other gate applies. */
 static void read_standby_gates(const struct facts *facts, struct move_preview *ret) {
     const uint32_t relevant_gates = GATE_BIT(GATE_PAUSED) | GATE_BIT(GATE_VETOED) |
                                     GATE_BIT(GATE_TARGET_MAINTENANCE) | GATE_BIT(GATE_IN_PROGRESS) |
                                     GATE_BIT(GATE_COOLDOWN);
     (void)read_gates(facts, ret->service, ret->to, true, ret->skipped_gates, &ret->mongo,
                      ret->gates);
-    if (facts->state->services[ret->service].suspect.open) {
+    const struct service *s = &facts->state->services[ret->service];
+    if (s->suspect.open || execution_is_open(&s->execution)) {
         ret->gates[GATE_IN_PROGRESS].result = GATE_FAIL;
     }
     ret->failing = 0;
@@ -319,6 +328,9 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     if (kind != EXECUTION_ADOPT && !service_is_managed(s)) {
         return CORE_NOT_ADOPTED;
     }
+    if (kind == EXECUTION_TRY && !state_has(state, FEATURE_TRIES)) {
+        return CORE_NOT_SUPPORTED;
+    }
     /* state_apply enforces the same rules for the destination. */
     if (!spec_may_serve(&state->spec, service, to) ||
         !execution_kind_may_name(kind, to, s->active, s->half_moved)) {
@@ -346,7 +358,7 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     }
     if (kind == EXECUTION_ADOPT) {
         adopt_above_fences(facts, ret);
-    } else if (kind == EXECUTION_STANDBY) {
+    } else if (execution_kind_scales_standby(kind)) {
         read_standby_gates(facts, ret);
     } else if (kind == EXECUTION_SWITCHOVER) {
         read_switchover_gate(facts, ret);
@@ -399,10 +411,12 @@ bool preview_run_move(const struct facts *facts, const struct run *run, struct c
     const struct spec_run_step *step = &run->steps[run->step].what;
     struct move_preview preview;
     uint32_t service = state_find_service(facts->state, run->service);
-    uint32_t to = spec_find_region(&facts->state->spec, step->text);
-    enum core_error error = preview_move(
-        facts, service, step->kind == RUN_FAILOVER ? EXECUTION_FAILOVER : EXECUTION_SWITCHOVER, to,
-        0, &preview);
+    uint32_t to = step->kind == RUN_TRY && text_equal(step->text, TRY_ANY_STANDBY)
+                      ? preview_choose_tried(facts, service)
+                      : spec_find_region(&facts->state->spec, step->text);
+    enum core_error error =
+        preview_move(facts, service, run_step_execution_kind(step->kind), to, 0, &preview);
+    char obstacle[CONCERN_TEXT_SIZE];
     why[0] = '\0';
     if (error != CORE_OK) {
         (void)text_copy(why, REASON_SIZE, core_error_text(error));
@@ -411,6 +425,8 @@ bool preview_run_move(const struct facts *facts, const struct run *run, struct c
     if (preview.failing != 0) {
         enum gate first = (enum gate)__builtin_ctz(preview.failing);
         (void)snprintf(why, REASON_SIZE, "gate %s fails", gate_word(first));
+    } else if (tries_say_obstacle(facts, &preview, obstacle)) {
+        (void)snprintf(why, REASON_SIZE, "%.*s", REASON_SIZE - 1, obstacle);
     }
     preview_to_command(facts->state, &preview, ret);
     return why[0] == '\0';

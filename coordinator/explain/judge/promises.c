@@ -12,6 +12,7 @@
 #include "core/move.h"
 #include "core/pace.h"
 #include "core/steady.h"
+#include "core/tries.h"
 #include "explain/concern.h"
 #include "explain/copies.h"
 #include "explain/dns.h"
@@ -92,7 +93,8 @@ struct starts {
     uint64_t asked_wall_ms;
 };
 
-static struct starts measure_starts(const struct state *state, uint32_t service) {
+/* Only moves to the region `only` count towards `longest_ms`, unless that is NONE_INDEX. */
+static struct starts measure_starts(const struct state *state, uint32_t service, uint32_t only) {
     struct starts starts = {0};
     uint64_t decided_wall_ms = 0;
     /* The event in which Noctua scaled up a standby ahead of a possible failover, during the
@@ -113,7 +115,9 @@ static struct starts measure_starts(const struct state *state, uint32_t service)
         } else if (event->kind == EVENT_DECIDED) {
             bool was_raised = raise != NULL && text_equal(raise->to, event->to);
             starts.asked_wall_ms = was_raised ? raise->wall_ms : event->wall_ms;
-            decided_wall_ms = event->wall_ms;
+            bool counts = event->value != EXECUTION_TRY &&
+                          (only == NONE_INDEX || text_equal(event->to, region_name(state, only)));
+            decided_wall_ms = counts ? event->wall_ms : 0;
             have_started = false;
         } else if (event->kind == EVENT_SUSPECT || event->kind == EVENT_SWITCHED) {
             raise = NULL;
@@ -147,10 +151,12 @@ static uint64_t copies_ms(const struct facts *facts, uint32_t service, uint32_t 
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         limit_ms = larger(limit_ms, spec->capacity[c].ready_within_ms);
     }
-    /* Estimate from how long the copies (pods, tasks or instances) needed to start in earlier
-     * moves. A time above the spec's `ready_within` gives no estimate: after that limit the move
-     * stops waiting for the copies, but users aren't served yet. */
-    struct starts starts = measure_starts(facts->state, service);
+    /* Estimate from how long the copies (pods, tasks or instances) needed to start in the last try
+     * and in earlier moves. A time above the spec's `ready_within` gives no estimate: after that
+     * limit the move stops waiting for the copies, but users aren't served yet. */
+    uint64_t tried_ms = tries_start_ms(facts->state, service, to);
+    struct starts starts = measure_starts(facts->state, service, tried_ms != 0 ? to : NONE_INDEX);
+    starts.longest_ms = larger(starts.longest_ms, tried_ms);
     if (starts.longest_ms == 0 || starts.longest_ms > limit_ms) {
         return PROMISE_UNKNOWN;
     }

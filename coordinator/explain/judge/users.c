@@ -12,11 +12,13 @@
 #include "explain/outage.h"
 #include "explain/served.h"
 
-#define STOP_WRITES (ALARM_BIT(ALARM_WRITES_FAIL))
+/* Noctua's own test write may fail while the application's writes don't, because it has another
+ * login and needs a majority. */
 #define MAY_HARM                                                                                   \
     (ALARM_BIT(ALARM_RECORDS_ELSEWHERE) | ALARM_BIT(ALARM_FOREIGN_CHANGE) |                        \
      ALARM_BIT(ALARM_UNSIGNED) | ALARM_BIT(ALARM_CAPACITY) | ALARM_BIT(ALARM_NO_PRIMARY) |         \
-     ALARM_BIT(ALARM_PRIMARY_ELSEWHERE) | ALARM_BIT(ALARM_RECORDS_REPAIRED))
+     ALARM_BIT(ALARM_PRIMARY_ELSEWHERE) | ALARM_BIT(ALARM_RECORDS_REPAIRED) |                      \
+     ALARM_BIT(ALARM_WRITES_FAIL) | ALARM_BIT(ALARM_STORE_WRITABLE))
 
 static bool lacks_lease(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct service *s = &facts->state->services[service];
@@ -73,7 +75,7 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
     }
     for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT && facts->is_paged != NULL;
          alarm++) {
-        bool matters = (ALARM_BIT(alarm) & (STOP_WRITES | MAY_HARM)) != 0;
+        bool matters = (ALARM_BIT(alarm) & MAY_HARM) != 0;
         alarms |=
             matters && facts->is_paged(facts->paged_context, alarm, s->name) ? ALARM_BIT(alarm) : 0;
     }
@@ -82,7 +84,7 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
     if (is_down && !url_works) {
         return USERS_SEEM_UNSERVED;
     }
-    if (lacks_lease(facts, service, region) || (alarms & STOP_WRITES) != 0) {
+    if (lacks_lease(facts, service, region)) {
         return USERS_CANNOT_WRITE;
     }
     if (!is_down && errors_are_seen(state, service, region)) {

@@ -10,4 +10,5 @@ explain_ready_sources = files(
   'ready.c',
   'set.c',
   'targets.c',
+  'tries.c',
 )

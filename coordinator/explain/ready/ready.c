@@ -307,6 +307,7 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
     ready_add_set(&ready);
     ready_add_databases(&ready);
     ready_add_capacity(&ready);
+    ready_add_try(&ready);
     ready_add_reach(&ready);
     json_t *unmade_checks = json_array();
     document_append_unmade_checks(facts, preview->service, false, unmade_checks);

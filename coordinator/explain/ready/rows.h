@@ -68,6 +68,7 @@ void ready_add_public_url(struct ready *ready);
 void ready_add_set(struct ready *ready);
 void ready_add_databases(struct ready *ready);
 void ready_add_capacity(struct ready *ready);
+void ready_add_try(struct ready *ready);
 void ready_add_check_alarms(struct ready *ready);
 void ready_add_check_answers(struct ready *ready);
 void ready_add_check_warnings(struct ready *ready);

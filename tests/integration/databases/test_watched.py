@@ -161,6 +161,14 @@ def test_a_switchover_that_leaves_no_primary_says_so(group):
     noctua.wait_until(lambda: "DATABASE DOWN" in group.ctl("status", check=False).stdout, 40, "status says so")
 
 
+def test_a_switchover_that_its_runbook_refuses_is_undone_and_says_why(group):
+    write_scripts(group, promote="echo true > promote; echo the standby lacks writes; exit 1")
+    group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
+    said = noctua.wait_until(lambda: next((concern["text"] for concern in group.ask("status", check=False)["concerns"]
+                                           if concern["word"] == "MOVE UNDONE"), None), 40, "it is undone")
+    assert re.search(r"Run \d+ of prepare failed at step 1: .*the standby lacks writes", said), said
+
+
 def test_patronis_settings_as_people_save_them(tmp_path):
     def read(text):
         (tmp_path / "patroni.conf").write_bytes(text.encode())

@@ -292,6 +292,7 @@ def test_from_a_release(release, released_group, tmp_path, world):
             lead(group, "n1")
             move(group, load, HOME)
             assert {level(n) for n in group.nodes.values()} == before
+            assert "feature level" in group.ctl("capacity", "nocturnal", "--try", "--dry-run", check=False).stderr
             check_limits_of(group, release, tmp_path / "backup")
             restart(group, "n2", noctua.NOCTUAD)
             noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {THIS}, 30, "level")

@@ -211,7 +211,7 @@ def test_stored_messages_are_read_through_the_ports_filter():
     which is a number of core/reasons.def."""
     allowed = {"open_facts.c": 4, "withheld.c": 6, "history.c": 9, "explain.c": 2, "outage_news.c": 5,
                "target_advice.c": 4, "reach.c": 3, "report.c": 2, "programs.c": 1, "group.c": 3, "ending.c": 1,
-               "nodes.c": 1}
+               "nodes.c": 1, "tries.c": 2}
     found = collections.Counter()
     for path in (p for module in ("explain", "endpoints") for p in (noctua.ROOT / "coordinator" / module).rglob("*.c")):
         code = re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)

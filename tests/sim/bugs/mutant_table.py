@@ -33,6 +33,26 @@ MUTANTS |= {
         [("coordinator/explain/judge/databases.c", "        if (there->role != DATABASE_PRIMARY || (must", "        if (false && (must")],
         options=("--nights", "--with", "databases"),
     ),
+    "try-takes-the-lease": Mutant(
+        "a try counts as a move out of the active region",
+        ["a try interrupts no lease (49)"],
+        [(CORE + "lease.c", "execution_is_disturbing(execution)", "execution_is_open(execution)")],
+        options=("--nights", "--tries", "20"),
+    ),
+    "try-holds-the-failover": Mutant(
+        "no suspicion begins while a try is open",
+        ["a try delays no failover (49)"],
+        [(CORE + "move.c", "    return execution_is_moving(&service->execution) && !gives",
+          "    return (service->execution.is_of_try && execution_is_open(&service->execution)) ||\n"
+          "           execution_is_moving(&service->execution) && !gives")],
+        options=("--nights", "--tries", "20"),
+    ),
+    "never-lowers": Mutant(
+        "a tried standby stays raised",
+        ["a tried standby is lowered, or somebody is told (50)"],
+        [(CORE + "verdict/policy.c", "        propose_lowerings(r);", "        (void)propose_lowerings;")],
+        options=("--nights", "--tries", "20"),
+    ),
     "always-served": Mutant(
         "each page says that users are served",
         ["a page says what users get"],

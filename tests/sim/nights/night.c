@@ -85,6 +85,9 @@ void night_fill_spec(const struct sim *sim, struct spec_service *service) {
         (void)TEXT_COPY(url->host, service->records[0].name);
         (void)TEXT_COPY(url->record, service->records[0].name);
     }
+    if (sim->options.has_tries && sim->oldest_level >= 6) {
+        night_fill_try(service);
+    }
     if (sim->night.has_deep_check) {
         service->checks[NIGHT_DEEP_CHECK].standby = STANDBY_SKIP;
     }
@@ -223,6 +226,7 @@ static void pass_sample(struct sim *sim) {
     world_run_until(sim, sim->now_us + SCORE_SAMPLE_US);
     tell_history(sim);
     score_take_sample(sim);
+    night_judge_tries(sim);
     (sim->options.has_on_call ? people_type_newest_page : night_heed_pages)(sim);
 }
 
@@ -238,6 +242,7 @@ static void await_event(struct sim *sim, const struct night_event *event) {
     }
     until_us = sim->now_us + event->after_ms * SIM_MS;
     while (sim->now_us < until_us) {
+        night_try_if_due(sim);
         pass_sample(sim);
     }
 }
@@ -248,6 +253,11 @@ void night_run(struct sim *sim) {
     sim->night.told_events = world_newest_state(sim)->event_count;
     score_begin(sim);
     pass_sample(sim);
+    sim->night.tries.move_count = world_newest_state(sim)->move_count;
+    if (sim->options.has_tries) { /* so that the first event meets each phase of a try */
+        await_event(sim, &(struct night_event){
+                             .after_ms = 500 + (uint32_t)(sim->options.seed * 7919 % 30000)});
+    }
     for (uint32_t i = 0; i < sim->night.event_count; i++) {
         await_event(sim, &sim->night.events[i]);
         night_befall(sim, &sim->night.events[i]);
@@ -256,4 +266,5 @@ void night_run(struct sim *sim) {
         pass_sample(sim);
     } while (!score_is_complete(sim, is_moving(sim)));
     score_judge(sim);
+    night_judge_lowering(sim);
 }

@@ -72,6 +72,14 @@ struct night_event {
 /* Bits of `changes`, behind those of the regions. */
 #define NIGHT_CHANGE_OF_ALL (1u << WORLD_SERVING_MAX)
 
+struct night_tries {
+    uint64_t next_us;
+    uint64_t down_us; /* since when the active region is voted down during a try, or 0 */
+    uint32_t orders;
+    uint64_t lowered_epoch; /* of the last lowering that was judged */
+    uint64_t move_count;    /* of Noctua's history when the night began */
+};
+
 struct sim_night {
     struct chance chance; /* used only before the first event, so Noctua can't change a draw */
     struct night_event events[NIGHT_EVENT_MAX];
@@ -106,7 +114,8 @@ struct sim_night {
     uint64_t killed_us;        /* when a region last died with its nodes */
     uint64_t run_us;           /* when the open move's run began, or 0 */
     bool is_electing_for_move; /* the set has had no primary since a move was open */
-    uint64_t told_events;      /* of Noctua's history */
+    struct night_tries tries;
+    uint64_t told_events; /* of Noctua's history */
 };
 
 /* --- night.c --- */
@@ -134,6 +143,14 @@ void night_befall(struct sim *sim, const struct night_event *event);
 void night_heed_pages(struct sim *sim);
 /* A change of records is on its way. Returns whether it is late. */
 bool night_delays_change(struct sim *sim);
+
+/* --- tries.c --- */
+
+void night_fill_try(struct spec_service *service);
+void night_try_if_due(struct sim *sim);
+/* At each sample, and after the score has judged the night. */
+void night_judge_tries(struct sim *sim);
+void night_judge_lowering(struct sim *sim);
 
 /* --- night_runbook.c --- */
 

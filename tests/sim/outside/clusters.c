@@ -136,7 +136,7 @@ struct sim_clusters *clusters_create(struct sim *sim) {
     clusters->sim = sim;
     clusters->count = (uint32_t)chance_between(&chance, 1, CAPACITY_COUNT_MAX);
     clusters->scaled = chance_below(&chance, 2) == 0;
-    clusters->has_more = chance_below(&chance, 4) == 0;
+    clusters->has_more = chance_below(&chance, 4) == 0 && !sim->options.has_tries;
     clusters->replicas = chance_below(&chance, 2) == 0 ? 0 : COPIES_ACTIVE;
     clusters->enough_percent = chance_below(&chance, 2) == 0 ? 100 : 50;
     clusters->ready_within_ms = withins_ms[chance_below(&chance, ARRAY_LENGTH(withins_ms))];

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "explain/preview.h"
+#include "explain/tries.h"
 #include "base/text.h"
 #include "core/adoption.h"
 #include "core/move.h"
@@ -13,6 +14,7 @@
 #define ORDERED_FOR_MS 3600000
 
 struct act {
+    const char *runbook; /* of a try, or NULL */
     struct sim *sim;
     struct sim_node *node;
     enum people_wish wish;
@@ -72,9 +74,10 @@ static void ask_for_move(const struct act *act, const struct facts *facts, enum 
                          uint32_t to, uint32_t skip) {
     const struct state *state = facts->state;
     struct move_preview preview;
+    char why[CONCERN_TEXT_SIZE];
     /* The API refuses an order whose preview fails. Other people try apply's own checks. */
     if (preview_move(facts, act->service, kind, to, skip, &preview) != CORE_OK ||
-        (act->is_order && preview.failing != 0)) {
+        (act->is_order && (preview.failing != 0 || tries_say_obstacle(facts, &preview, why)))) {
         return;
     }
     bool of_admin = execution_kind_is_of_admin(kind);
@@ -308,8 +311,22 @@ static void wish(const struct act *act, const struct facts *facts) {
     }
 }
 
+static void ask_for_try(const struct act *act, const struct facts *facts) {
+    if (act->runbook == NULL) {
+        ask_for_move(act, facts, EXECUTION_TRY, preview_choose_tried(facts, act->service), 0);
+        return;
+    }
+    struct command *command = new_command(COMMAND_RUN);
+    (void)TEXT_COPY(command->run.service, facts->state->services[act->service].name);
+    (void)TEXT_COPY(command->run.runbook, act->runbook);
+    command->run.spec_index = facts->state->spec_index;
+    people_ask(act->node, WISH_RUN, false, command, NULL);
+}
+
 static void order(const struct act *act, const struct facts *facts) {
-    if (act->wish == WISH_FAILOVER || act->wish == WISH_SWITCHOVER) {
+    if (act->wish == WISH_STANDBY) {
+        ask_for_try(act, facts);
+    } else if (act->wish == WISH_FAILOVER || act->wish == WISH_SWITCHOVER) {
         ask_for_move(act, facts,
                      act->wish == WISH_FAILOVER ? EXECUTION_FAILOVER : EXECUTION_SWITCHOVER,
                      act->region, 0);
@@ -345,6 +362,15 @@ void people_act_as(struct sim *sim, enum people_wish wish, uint32_t service, boo
     struct sim_node *leader = people_leader(sim);
     if (leader != NULL) {
         act_at(leader, (struct act){.wish = wish, .service = service, .tidies = tidies});
+    }
+}
+
+void people_try(struct sim *sim, const char *runbook) {
+    struct sim_node *leader = people_leader(sim);
+    if (leader != NULL) {
+        act_at(leader,
+               (struct act){
+                   .wish = WISH_STANDBY, .tidies = true, .is_order = true, .runbook = runbook});
     }
 }
 

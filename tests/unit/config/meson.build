@@ -23,6 +23,7 @@ foreach name : [
   'spec_public_url',
   'spec_sources',
   'spec_starts',
+  'spec_tries',
   'yaml',
 ]
   test(

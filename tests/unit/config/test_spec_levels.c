@@ -48,6 +48,8 @@ TEST(new_keys_and_words_are_named) {
         {SERVICE("databases: {db: {program: a, interval: b, timeout: c, max_lag: d, "
                  "max_lag_age: e}}"),
          5, "`services.shop.databases`"},
+        {SERVICE("capacity: {app: {try: false}}"), 6, "`services.shop.capacity.app.try`"},
+        {SERVICE("runbooks: {a: [try: standby]}"), 6, "`services.shop.runbooks.a.try`"},
         /* Keys and words that no version has yet; and parts and neighbours of old ones. */
         {"tomorrow: 1", 6, "`tomorrow`"},
         {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 6, "`services.shop.dns.records.a.com.tt`"},

@@ -67,6 +67,7 @@ foreach name : [
   'steps',
   'target',
   'turn_gates',
+  'tries',
   'turns',
   'unfenced',
   'votes',

@@ -50,8 +50,8 @@ TEST(test_every_condition_counts, COLD) {
     assert_false(capacity_is_cold(group->state, 0, EAST));
     assert_false(capacity_is_cold(group->state, 0, EU));
     assert_false(capacity_is_cold(group->state, 0, NONE_INDEX));
-    bool *const flags[] = {&spec->mongo.used, &spec->capacity[0].has_standby,
-                           &spec->checks[0].critical, &group_service(group)->adopted};
+    bool *const flags[] = {&spec->capacity[0].has_standby, &spec->checks[0].critical,
+                           &group_service(group)->adopted};
     for (size_t i = 0; i < ARRAY_LENGTH(flags); i++) {
         *flags[i] = !*flags[i];
         assert_false(capacity_is_cold(group->state, 0, WEST));
@@ -66,6 +66,14 @@ TEST(test_every_condition_counts, COLD) {
     assert_false(capacity_is_cold(group->state, 0, WEST));
     spec->checks[1].url[WEST][0] = '\0';
     assert_true(capacity_is_cold(group->state, 0, WEST));
+}
+
+TEST(test_a_standby_beside_a_replica_set_is_cold_from_level_6_on, COLD) {
+    struct group *group = *state;
+    group->state->spec.services[0].mongo.used = true;
+    assert_true(capacity_is_cold(group->state, 0, WEST));
+    group->state->feature_level = 5;
+    assert_false(capacity_is_cold(group->state, 0, WEST));
 }
 
 TEST(test_older_nodes_know_no_cold_standby, COLD) {

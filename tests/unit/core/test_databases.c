@@ -297,6 +297,30 @@ TEST(test_a_destination_may_be_down_for_as_long_as_its_database_changes, PLAY) {
     assert_int_equal(group_execution(group)->turn, TURN_UNDO);
 }
 
+static enum reason reason_after_errors_in_the_west(bool was_down) {
+    struct group *group = open_with(0);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    (void)play_begin_run(group);
+    group->database[WEST].role = DATABASE_CHANGING;
+    assert_false(play_lead(group, 1));
+    play_vote(group, WEST, was_down ? OPINION_DOWN : OPINION_UP);
+    assert_false(play_lead(group, 2));
+    group->database[WEST].role = DATABASE_PRIMARY;
+    play_vote(group, WEST, OPINION_UP);
+    assert_false(play_lead(group, CONFIRM_S + 2));
+    for (uint32_t n = 0; n < group->state->node_count; n++) {
+        group->reports[n]->opinions[0][WEST].errors_percent = 75;
+    }
+    play_errors(group, WEST, ERRORS_TOO_MANY, false);
+    assert_false(play_lead(group, 2));
+    return group_service(group)->ruling.reason;
+}
+
+TEST(test_probes_that_failed_during_a_promotion_are_no_errors_of_the_destination, PLAY) {
+    assert_int_equal(reason_after_errors_in_the_west(false), REASON_ERRORS);
+    assert_int_equal(reason_after_errors_in_the_west(true), REASON_RUNBOOK);
+}
+
 /* The east dies, and the runbook promotes the west. */
 static struct group *promote_west(bool has_lease) {
     struct group *group = open_with(0);
@@ -351,6 +375,16 @@ TEST(test_users_also_stay_if_home_returns_during_a_slow_promotion, PLAY) {
     assert_int_equal(group_service(group)->ruling.reason, REASON_NEW_WRITES);
     assert_true(play_lead(group, CONFIRM_S + 2));
     assert_int_equal(group_execution(group)->to, EAST);
+}
+
+TEST(test_the_runbook_begins_no_step_while_users_write_at_home, PLAY) {
+    struct group *group = return_during_promotion(false);
+    const struct run *run = state_find_before_switch(group->state, 0);
+    assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_IN_PROGRESS);
+    group->database[EAST] = unknown;
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_false(play_lead(group, 2));
+    assert_int_equal(play_run_step(group, run, RUN_STEP_STARTED), CORE_OK);
 }
 
 TEST(test_a_promotion_goes_on_once_it_has_stopped_the_primary_that_is_back, PLAY) {

@@ -135,6 +135,10 @@ static void any_fact(struct world *w, struct command *c) {
             near(w, s->spec_index), near32(w, 0),
             claim_of_state(s).incarnation + (chance(w, 3) ? below(w, 3) : 0), below(w, 50)};
         break;
+    case COMMAND_LOWER:
+        c->lower = (struct command_lower){near(w, s->spec_index), near(w, s->services[0].epoch + 1),
+                                          near32(w, 0)};
+        break;
     case COMMAND_RAISE:
         c->raise = (struct command_raise){near(w, s->services[0].suspect.index), near32(w, 0),
                                           near32(w, (uint32_t)below(w, 2))};
@@ -621,7 +625,8 @@ TEST(test_random_commands) {
     for (unsigned kind = COMMAND_OPINION; kind < COMMAND_KIND_END; kind++) {
         bool rare = kind == COMMAND_DECIDE || kind == COMMAND_LAPSE || kind == COMMAND_REJECT ||
                     kind == COMMAND_SUSPECT || kind == COMMAND_NOTE || kind == COMMAND_REPAIR ||
-                    kind == COMMAND_TURN || kind == COMMAND_RAISE || kind == COMMAND_RECOVER;
+                    kind == COMMAND_TURN || kind == COMMAND_RAISE || kind == COMMAND_RECOVER ||
+                    kind == COMMAND_LOWER;
         if (!rare && count >= COMMANDS && w.accepted_by_kind[kind] == 0) {
             fail_msg("never accepted: %s", command_kind_text((enum command_kind)kind));
         }

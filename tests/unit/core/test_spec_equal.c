@@ -91,7 +91,7 @@ TEST(test_each_field_is_compared) {
         assert_int_equal(count_felt(a, b, &s->databases[i], sizeof s->databases[i]),
                          sizeof s->databases[i]);
         assert_int_equal(count_felt(a, b, &s->capacity[i], sizeof s->capacity[i]),
-                         sizeof s->capacity[i] - 3 - 4 /* padding behind a bool, and at the end */);
+                         sizeof s->capacity[i] - 3 /* padding behind a bool */);
     }
     assert_int_equal(count_felt(a, b, &b->region_count, sizeof b->region_count), 4);
     size_t head = offsetof(struct spec_service, checks) - SIZE(spec_service, targets) +

@@ -35,6 +35,17 @@ TEST(test_a_region_that_is_down_when_the_run_begins_is_not, PLAY) {
     assert_int_equal(before_switch_stray_region(group_service(group)), NONE_INDEX);
 }
 
+/* Its checks may be wrong, and may never show that it is back. */
+TEST(test_a_region_whose_url_works_has_returned, PLAY) {
+    struct group *group = open_failed_over();
+    assert_int_equal(group_service(group)->unfenced_back, 0);
+    group = play_open(WITH_RUNBOOK);
+    group->url_works[EAST] = true;
+    play_failover(group);
+    play_assert_arrives(group, WEST);
+    assert_int_equal(group_service(group)->unfenced_back, BIT(EAST));
+}
+
 TEST(test_nor_is_one_whose_nodes_fall_silent_during_the_run, PLAY) {
     struct group *group = open_switchover();
     const struct run *run = play_begin_run(group);

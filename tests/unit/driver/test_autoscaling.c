@@ -53,12 +53,14 @@ TEST(a_groups_minimum_is_changed, begin_group, end) {
         {CAPACITY_RAISED, GROUP("2", "2", "4", ""), "", "MaxSize=6&MinSize=6&"},
         {CAPACITY_RAISED, GROUP("6", "8", "9", ""), "", NULL},
         {CAPACITY_LOWERED, GROUP("8", "8", "9", ""), POLICIES("<member/>"), "MinSize=6&"},
-        {CAPACITY_LOWERED, GROUP("8", "8", "9", ""), POLICIES(""), "DesiredCapacity=6&MinSize=6&"},
+        {CAPACITY_LOWERED, GROUP("8", "8", "9", ""), POLICIES(""),
+         /* in two requests, so that AWS refuses a late second one */
+         "MinSize=6&Version=2011-01-01\n" FORM("UpdateAutoScalingGroup") "DesiredCapacity=6&"},
         {CAPACITY_LOWERED, GROUP("2", "8", "9", ""), POLICIES(""), "DesiredCapacity=6&"},
         {CAPACITY_LOWERED, GROUP("2", "8", "9", ""), POLICIES("<member/>"), NULL},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        char wanted[256] = "";
+        char wanted[512] = "";
         play_group(rows[i].group, rows[i].policies);
         look(rows[i].aim);
         assert_true(scene.has_seen);

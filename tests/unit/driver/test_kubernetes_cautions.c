@@ -76,6 +76,8 @@ TEST(an_owner_is_told_if_the_move_changes_something) {
         {9, "", OWN_AUTOSCALER("2", KEDA), "minReplicaCount"},
         {6, "", OWN_AUTOSCALER("6", KEDA), NULL},
         {2, "", AUTOSCALER("Deployment", "other", "2", KEDA), NULL},
+        {1, WRITER("keda", "Update", "replicas"), "", "remove `paused-replicas`"},
+        {6, WRITER("keda", "Update", "replicas"), "", NULL},
         {2, KNATIVE, "", "the Revision a b owns the workload"},
         {6, KNATIVE, "", NULL},
         {2, KNATIVE ",'annotations':{'noctua.io/scalable':'true'}", "", NULL},

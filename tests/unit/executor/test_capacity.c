@@ -494,3 +494,13 @@ TEST(test_lowerings_in_aws_take_turns, setup_standby, teardown_scene) {
     assert_int_equal(scene->sends, CAPACITY_MAX);
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
 }
+
+TEST(test_no_lowering_is_sent_to_a_region_that_has_users, setup_standby, teardown_scene) {
+    struct scene *scene = *state;
+    scene->lowering = LOWERING_HARMS;
+    assert_int_equal(group_move(&scene->group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
+    scene->tick_proposed_ms = scene->group.now_ms;
+    commit_all(scene);
+    assert_int_equal(scene->sends, 0);
+    assert_int_equal(group_execution(&scene->group)->result, RESULT_STOPPED);
+}

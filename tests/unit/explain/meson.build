@@ -42,6 +42,7 @@ foreach name : [
   'status',
   'stores',
   'waiting_steps',
+  'tries',
   'warnings',
 ]
   test(

@@ -62,6 +62,7 @@ TEST(test_a_move_that_waits_because_the_url_works_names_the_override, SHOWN) {
     begin_failover(east_down);
     carry_on_until(STEP_SCALE);
     pass(east_down, 2);
+    expect_page(ALARM_MOVING, "Only if users aren't served, move it now: " FAIL_OVER);
     stalled_ms = 60000;
     expect_page(
         ALARM_MOVE_STOPPED,
@@ -157,6 +158,17 @@ TEST(test_the_primary_to_keep_is_where_the_rule_wants_the_service, SHOWN) {
     document_fill_lost(&group.state->moves[group.state->move_count - 1], row);
     keep(row);
     expect_text("lost", "an unknown amount");
+}
+
+TEST(test_an_undo_is_not_called_a_failover, SHOWN) {
+    open_with(0);
+    begin_failover(east_down);
+    carry_on_until(STEP_SWITCH);
+    group_carry_out(&group);
+    expect_page(ALARM_MOVING,
+                "nocturnal has failed over to us-west-2, and us-east-1 is still down");
+    group_service(&group)->execution.turn = TURN_UNDO;
+    expect_page(ALARM_MOVING, "nocturnal has ended its move to us-west-2");
 }
 
 static bool ready_says(const char *part) {

@@ -19,6 +19,9 @@ uint32_t before_switch_stray_region(const struct service *service);
  * that a move has started. During the pause, the run starts no new step. It also doesn't retry the
  * start of a program that never began. */
 bool before_switch_is_under_pause(const struct state *state, const struct run *run);
+/* Whether the run may begin no step, because users write to the old primary again and the step
+ * might demote that primary. The rule gives this reason only from feature level 6 on. */
+bool before_switch_spares_writes(const struct state *state, const struct run *run);
 /* Whether a move's run of `before_switch` is waiting between two of its steps because of an
  * operator's pause. The run's timeout is suspended during that wait. */
 bool before_switch_is_paused(const struct state *state, const struct run *run);

@@ -18,7 +18,7 @@ uint32_t capacity_enough(const struct spec_capacity *capacity, uint32_t wanted);
 /* Whether the region is a cold standby of the service (from feature level 3 on). A standby is cold
  * if all of these are true:
  *   - one of the service's capacities has `standby: 0`, so it may run no replicas there;
- *   - the service has no replica set;
+ *   - below feature level 6, the service has no replica set;
  *   - every critical check of the region has `standby: skip`.
  * No check can show that an idle cold standby works. So a move first scales it up, and then waits
  * for its checks to pass. */
@@ -34,18 +34,20 @@ uint32_t capacity_warming_region(const struct state *state, uint32_t service);
 bool capacity_is_being_left(const struct service *service, uint32_t region);
 /* Returns a bitmask of the cold standbys that the nodes must now probe with every check, because
  * the open move leads to them or has just left them, or because the rule still waits for copies
- * that an earlier move asked for. Otherwise a cold standby is probed only during an early raise. */
+ * that an earlier move asked for. The same holds once a try's copies are ready. Otherwise a cold
+ * standby is probed only during an early raise. */
 uint32_t capacity_probed_regions(const struct state *state, uint32_t service);
 
 /* Whether the open move is scaling up a cold standby (a region scaled to zero replicas), and the
- * service's checks don't pass there yet. */
+ * service's checks don't pass there yet. A try awaits the checks of any standby. */
 bool capacity_awaits_checks(const struct state *state, uint32_t service);
 
+#define CAPACITY_TRY_FAILS "all copies are ready, but the checks don't pass"
 #define CAPACITY_CHECKS_FAIL                                                                       \
     "the cold standby's checks don't pass, so users stay in the active region"
 
 /* Returns why state_apply wouldn't let the step `capacity` end as done, or NULL. From feature
- * level 5 on, the only reason is an override that holds a switchover. */
+ * level 5 on, the only reason is an override that holds a switchover, or the checks of a try. */
 const char *capacity_objection(const struct state *state, uint32_t service);
 
 /* Returns the index, in the current spec, of the capacity that a step `scale` scales up. The step

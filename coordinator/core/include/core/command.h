@@ -50,6 +50,12 @@ struct command_superseded {
     uint64_t incarnation, epoch;
 };
 
+/* The leader opens the lowering that a try owes, with this epoch. */
+struct command_lower {
+    uint64_t spec_index, epoch;
+    uint32_t service;
+};
+
 struct command_opinion {
     uint64_t node_id, boot, sequence;
     uint32_t service, region;
@@ -388,6 +394,7 @@ struct command {
         struct command_recover recover;
         struct command_ruling ruling;
         struct command_superseded superseded;
+        struct command_lower lower;
     };
 };
 

@@ -334,6 +334,9 @@ struct execution {
     /* True as long as every zone is known to lead to the users' region, because no step has sent a
      * change. An undo then needs no zone's API. */
     bool has_untouched_zones;
+
+    /* From feature level 6 on: true for a try, and for the lowering that Noctua opens after it. */
+    bool is_of_try;
 };
 
 /* The following types make up the two transition tables in execution.c: step_transitions for the
@@ -407,6 +410,11 @@ static inline bool execution_kind_moves(enum execution_kind kind) {
     return execution_kinds[kind].region == TO_OTHER;
 }
 
+/* Whether an execution of this kind only scales a standby, and leaves the active region alone. */
+static inline bool execution_kind_scales_standby(enum execution_kind kind) {
+    return execution_kinds[kind].region == TO_STANDBY;
+}
+
 /* Whether only an admin may ask for an execution of this kind. `kind` may be out of range. */
 static inline bool execution_kind_is_of_admin(enum execution_kind kind) {
     return (unsigned)kind < EXECUTION_KIND_COUNT && execution_kinds[kind].of_admin;
@@ -436,6 +444,11 @@ static inline bool step_has_fence(enum step_kind kind) {
 
 static inline bool execution_is_open(const struct execution *execution) {
     return execution->phase != EXECUTION_NONE && execution->phase != EXECUTION_ENDED;
+}
+
+/* Whether the execution is open, and does more than scale a standby. */
+static inline bool execution_is_disturbing(const struct execution *execution) {
+    return execution_is_open(execution) && !execution_kind_scales_standby(execution->kind);
 }
 
 static inline bool step_is_ended(enum step_phase phase) {

@@ -104,12 +104,15 @@ struct ruling {
     /* Reasons that the person who ordered this switchover has accepted, as a mask of REASON_BIT
      * values. They don't hold the move up. */
     uint32_t waived;
-    /* The next four fields are set from feature level 6 on. The first two are the facts of the
+    /* The next five fields are set from feature level 6 on. The first two are the facts of the
      * same names in struct situation, so that every node can tell people of them. */
     bool url_works, has_old_primary;
     /* `url_works` has been true since the users' region was last voted alive. The region's checks
      * may then be wrong, and may never show that it has recovered. */
     bool url_has_worked;
+    /* The move's destination has been voted down while its database was being promoted. Its error
+     * rate may then count the probes of that time. */
+    bool was_down_to_promote;
     /* The span of the watched databases' writes that the move may lose. It is measured when
      * `before_switch` begins, which may be long after the gates were read, and is 0 until then. It
      * grows while the old primary can take writes, at most to RULING_LOSS_UNKNOWN. In a ruling

@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "core/execution.h"
 #include "core/spec.h"
 
 enum run_step_phase {
@@ -115,7 +116,8 @@ struct run {
     uint32_t told_count;
     struct told told[RECEIVER_MAX];
     /* If the runbook is `before_switch` or has the key `after`, these are the move's old and new
-     * region. Otherwise they are "". From feature level 3 on. */
+     * region. In a run that tries, `to` is the tried region. Otherwise they are "". From feature
+     * level 3 on. */
     char from[NAME_SIZE], to[NAME_SIZE];
     /* The next three fields are 0 unless this run carries out a move's step `before_switch`. */
     /* The epoch of the move that started this run. */
@@ -171,9 +173,21 @@ static inline bool run_is_before_switch(const struct run *run) {
     return run->epoch != 0;
 }
 
+/* Whether the run begins with a try, so that its other steps test the raised standby. */
+static inline bool run_tries(const struct run *run) {
+    return run->steps[0].what.kind == RUN_TRY;
+}
+
 /* Whether a person must approve a step, or decide how the run goes on. */
 static inline bool run_waits_for_person(const struct run *run) {
     return run_is_open(run) && run->asked_wall_ms != 0;
+}
+
+/* Returns the kind of execution that such a step opens (run_step_opens). */
+static inline enum execution_kind run_step_execution_kind(enum run_step_kind kind) {
+    return kind == RUN_TRY        ? EXECUTION_TRY
+           : kind == RUN_FAILOVER ? EXECUTION_FAILOVER
+                                  : EXECUTION_SWITCHOVER;
 }
 
 const char *run_step_kind_text(enum run_step_kind kind);
@@ -181,7 +195,8 @@ const char *run_step_phase_text(enum run_step_phase phase);
 const char *run_phase_text(enum run_phase phase);
 
 /* Whether a stopped run was interrupted from outside, rather than by a failure of its own. Such a
- * run was ended by a move, by a new spec, or because the service was released. */
+ * run was ended by a move, by a new spec, or because the service was released. Or its try was
+ * interrupted, or was refused at its scheduled time. */
 bool run_gave_way(const struct run *run);
 
 /* Writes the `detail` of a step that runs a program: first Noctua's own words about the program,

@@ -86,6 +86,7 @@ enum run_step_kind {
     RUN_NOTIFY,
     RUN_FAILOVER,
     RUN_SWITCHOVER,
+    RUN_TRY,
     RUN_STEP_KIND_COUNT
 };
 enum run_failure { FAILURE_ASK, FAILURE_STOP, FAILURE_CONTINUE, RUN_FAILURE_COUNT };
@@ -94,6 +95,10 @@ enum run_outage { RUN_OUTAGE_REFUSE, RUN_OUTAGE_ACCEPT, RUN_OUTAGE_COUNT };
 
 /* Who decides whether a replica of a capacity is ready. */
 enum ready_by { READY_BY_PLATFORM, READY_BY_LOAD_BALANCER, READY_BY_COUNT };
+
+/* Whether a try raises a capacity. Without the key `try` it does, but it refuses to begin if the
+ * copies are workers of which the standby runs none. */
+enum tried { TRIED_UNLESS_WORKERS, TRIED_ALWAYS, TRIED_NEVER, TRIED_COUNT };
 
 enum schedule_kind {
     SCHEDULE_NONE,
@@ -171,6 +176,25 @@ const char *spec_forbids_force(const struct spec_mongo *mongo);
 /* Whether a step of this kind starts a move. */
 static inline bool run_step_moves(enum run_step_kind kind) {
     return kind == RUN_FAILOVER || kind == RUN_SWITCHOVER;
+}
+
+/* Whether a step of this kind opens an execution, and ends with that execution. */
+static inline bool run_step_opens(enum run_step_kind kind) {
+    return run_step_moves(kind) || kind == RUN_TRY;
+}
+
+/* Whether a step of this kind may follow a step `try`. The others act on the active region. */
+static inline bool run_step_may_follow_try(enum run_step_kind kind) {
+    return !run_step_opens(kind) && kind != RUN_SCALE && kind != RUN_RESTART;
+}
+
+/* Whether one of the service's capacities has the key `standby`. */
+static inline bool spec_has_standby(const struct spec_service *service) {
+    bool has = false;
+    for (uint32_t c = 0; c < service->capacity_count; c++) {
+        has = has || service->capacity[c].has_standby;
+    }
+    return has;
 }
 
 static inline bool spec_runbook_follows_moves(const struct spec_runbook *runbook) {

@@ -142,6 +142,34 @@ struct raise {
     uint32_t unmet[CAPACITY_MAX];
 };
 
+/* The last try of one region that had a result (core/tries.h), or a later move that has started all
+ * copies there. */
+struct try_record {
+    char region[NAME_SIZE];
+    uint64_t epoch, wall_ms, took_ms;
+    /* How long `copies` copies, of all capacities together, needed to start and pass the checks. It
+     * is 0 if the try has failed, or if no copy had to start. */
+    uint64_t start_ms;
+    uint32_t copies;
+    bool has_failed, is_of_move;
+    char detail[REASON_SIZE]; /* of the try's step `capacity` */
+};
+
+/* A standby that a try has raised, and that Noctua must lower again. */
+struct owed_lowering {
+    char region[NAME_SIZE];  /* "" if nothing is owed */
+    uint64_t epoch;          /* of the try */
+    uint64_t run;            /* the number of the open run that uses the standby, or 0 */
+    uint64_t since_wall_ms;  /* when the try began, then when it ended, then when its run ended */
+    uint64_t opened_wall_ms; /* when the last LOWER entry was applied, or 0 */
+};
+
+/* The last lowering that has sent a request, and ended without seeing its effect. */
+struct unconfirmed_lowering {
+    char region[NAME_SIZE]; /* "" if there was none */
+    uint64_t wall_ms;
+};
+
 /* A service's automatic repairs (core/repair.h). */
 struct repairs {
     /* The times at which the most recent repairs began, newest first. Unused elements are 0. */
@@ -268,7 +296,7 @@ struct service {
      * standby is still raised, or if the service's spec has changed since. */
     uint32_t early_copies[CAPACITY_MAX];
     struct service_before before; /* only `epoch` outlasts the next adoption */
-    /* The remaining fields are used from feature level 5 on. */
+    /* The next fields are used from feature level 5 on. */
     struct ruling ruling;
     /* When the last two cut-overs were given up, the newer first; 0 if there was none. */
     uint64_t fruitless_ms[FRUITLESS_MAX];
@@ -286,6 +314,11 @@ struct service {
     uint64_t incarnation;
     /* The highest value that `longest_lease_ms` had before a move lowered it. */
     uint64_t former_lease_ms;
+    /* These fields are used from feature level 6 on. */
+    struct try_record tries[REGION_MAX];
+    uint32_t try_count;
+    struct owed_lowering lowering;
+    struct unconfirmed_lowering unconfirmed;
 };
 
 enum override_kind {

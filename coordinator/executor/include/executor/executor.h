@@ -20,6 +20,13 @@
 #include "core/proposer.h"
 #include "driver/driver.h"
 
+enum lowering_verdict {
+    LOWERING_IS_SAFE,
+    LOWERING_HARMS, /* DNS sends users to the region */
+    LOWERING_AWAITS_DNS,
+    LOWERING_IS_IN_DOUBT
+};
+
 struct executor_options {
     uv_loop_t *loop;
     const struct clock *clock;
@@ -35,6 +42,10 @@ struct executor_options {
     uint64_t (*lease_wait_ms)(void *context, uint32_t service);
     /* Returns whether the step `writable` may end, and otherwise says what it waits for. */
     bool (*is_writable)(void *context, uint32_t service, char why[REASON_SIZE]);
+    /* Judges the open lowering by readings of DNS that began after it was opened. */
+    enum lowering_verdict (*judge_lowering)(void *context, uint32_t service, char why[REASON_SIZE]);
+    /* Appends which check fails in the region of the open try, and why. */
+    void (*say_failing_check)(void *context, uint32_t service, char text[REASON_SIZE]);
     void *context;
 };
 

@@ -165,6 +165,7 @@ struct copies_facts {
     uint32_t vcpu_quota;
     struct restart_strategy restart;
     uint32_t asked, ready;
+    uint32_t least; /* the minimum of an autoscaler that is at work, or else `asked` */
     /* The highest number of copies to which an autoscaler may scale this capacity. It is 0 if no
      * autoscaler controls the number of copies. */
     uint32_t scales_to;
@@ -173,6 +174,7 @@ struct copies_facts {
     /* True if the number of ready copies couldn't be read. The field `ready` is then meaningless,
      * but the field `asked` (the requested number of copies) is still valid. */
     bool lacks_ready;
+    bool are_workers; /* the copies take no requests */
     /* True if the copies take no requests, and nobody has lately asked for the service's lease. */
     bool are_unheld_workers;
 };

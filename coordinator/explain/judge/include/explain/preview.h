@@ -49,6 +49,8 @@ uint32_t preview_choose_standby(const struct facts *facts, uint32_t service,
 /* Returns the standby that a document examines if none is fit, so that it can say what is wrong
  * there. For a service without a standby, that is its home. */
 uint32_t preview_first_standby(const struct state *state, uint32_t service);
+/* Returns the region of a try that names none: a failover's destination, or the first standby. */
+uint32_t preview_choose_tried(const struct facts *facts, uint32_t service);
 
 /* Previews a move or an adoption that an operator asks for, with region `to` as the destination. A
  * failing gate isn't an error; it is recorded in *ret.
