@@ -266,7 +266,6 @@ static DEFINE_TABLE(owed_lowering_table, struct owed_lowering, owed_lowering,
     ROW_INDEX(struct owed_lowering, epoch),
     ROW_INDEX(struct owed_lowering, run),
     ROW_TIME(struct owed_lowering, since_wall_ms),
-    ROW_TIME(struct owed_lowering, opened_wall_ms),
 );
 
 static DEFINE_TABLE(unconfirmed_lowering_table, struct unconfirmed_lowering, unconfirmed_lowering,

@@ -24,11 +24,6 @@ static struct event *add_run_event(struct apply *a, enum event_kind kind, const 
     return event;
 }
 
-/* Whether the run's try was refused, so that nothing was done. */
-static bool was_try_refused(const struct run *run) {
-    return run_tries(run) && run->to[0] == '\0';
-}
-
 /* Counts the run's result in its runbook's history, unless the spec has dropped the runbook
  * meanwhile. */
 static void record_run_result(struct apply *a, const struct run *run) {
@@ -41,7 +36,7 @@ static void record_run_result(struct apply *a, const struct run *run) {
     if (run->phase == RUN_DONE) {
         record->good++;
         record->good_wall_ms = a->command->wall_ms;
-    } else if (run->scheduled && was_try_refused(run)) {
+    } else if (run_has_missed_its_try(run)) {
         slots_note_missed(a, service, runbook, 1, record->slot_ms, run->steps[0].detail);
     } else if (!run_tries(run) || !run_gave_way(run)) {
         record->bad++;
@@ -674,7 +669,7 @@ void run_detail_write(char detail[REASON_SIZE], const char *own_words, const cha
 }
 
 bool run_gave_way(const struct run *run) {
-    bool gave = run->scheduled && was_try_refused(run);
+    bool gave = run_has_missed_its_try(run);
     for (uint32_t i = 0; i < run->step_count; i++) {
         const char *why = run->steps[i].detail;
         gave = gave || text_equal(why, WORDS_SPEC) || text_equal(why, WORDS_LEFT_ALONE) ||

@@ -98,12 +98,14 @@ bool tries_lowering_is_due(const struct state *state, uint32_t service, uint64_t
     if (owed->run != 0) {
         return wall_ms >= owed->since_wall_ms + TRY_KEPT_MS;
     }
-    uint64_t pause_ms = owed->opened_wall_ms > owed->since_wall_ms + AGAIN_FIRST_MS
-                            ? owed->opened_wall_ms - owed->since_wall_ms
-                            : AGAIN_FIRST_MS;
-    pause_ms = pause_ms < AGAIN_LONGEST_MS ? pause_ms : AGAIN_LONGEST_MS;
+    if (last->kind != EXECUTION_STANDBY) {
+        return true;
+    }
+    uint64_t owed_ms = larger(last->end_wall_ms, owed->since_wall_ms) - owed->since_wall_ms;
+    uint64_t pause_ms =
+        larger(AGAIN_FIRST_MS, owed_ms < AGAIN_LONGEST_MS ? owed_ms : AGAIN_LONGEST_MS);
     /* The last lowering may have been dated by a clock that was ahead. */
-    return wall_ms >= owed->opened_wall_ms + pause_ms || wall_ms + pause_ms < owed->opened_wall_ms;
+    return wall_ms >= last->end_wall_ms + pause_ms || wall_ms + pause_ms < last->end_wall_ms;
 }
 
 /* --- the open try, and its result --- */

@@ -448,13 +448,16 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
     const struct task *task = task_beside(waiting, i);
     char copies[REASON_SIZE];
     const char *why = step_is_ended(step->phase) ? step->detail : task != NULL ? task->trouble : "";
-    if (task != NULL && task->heard_ms != 0) {
+    /* A try is made to find the cause, such as a refused request. A move shows its progress. */
+    bool seeks_cause = state->services[service].execution.kind == EXECUTION_TRY;
+    if (task != NULL && task->heard_ms != 0 && !(seeks_cause && why[0] != '\0')) {
         describe_copies(&task->copies, step->number, copies, sizeof copies);
         why = copies;
     }
-    (void)text_append(text, size, "%s%s: %.100s", text[0] == '\0' ? "" : "; ",
-                      capacity_of(waiting, service, i)->name,
+    (void)text_append(text, size, "%s%s: %.*s", text[0] == '\0' ? "" : "; ",
+                      capacity_of(waiting, service, i)->name, seeks_cause ? REASON_SIZE : 100,
                       why[0] == '\0' ? "no answer yet" : why);
+    (void)text_clean(text);
 }
 
 /* Called when the move has stopped waiting for more replicas. Normally ends the step `capacity` as

@@ -243,14 +243,16 @@ static void read_next_capacity(struct poller *poller) {
 }
 
 /* Returns a number that changes whenever the replicas should be counted again. That is when the
- * spec changes, when a step `scale` or `lower` ends, when the region that such a step scales
- * becomes the active region, and when an early raise begins or its suspicion ends. The caller only
- * compares the number with the previous result; the value itself means nothing. */
+ * spec changes, when a service is adopted, when a step `scale` or `lower` ends, when the region
+ * that such a step scales becomes the active region, and when an early raise begins or its
+ * suspicion ends. The caller only compares the number with the previous result; the value itself
+ * means nothing. */
 static uint64_t count_changes(const struct state *state) {
     uint64_t changes = state->spec_index;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct service *service = &state->services[s];
         const struct execution *execution = &service->execution;
+        changes += service_is_managed(service);
         changes += service->suspect.raised != 0 ? service->suspect.index : 0;
         for (uint32_t i = 0; i < execution->step_count; i++) {
             const struct step *step = &execution->steps[i];

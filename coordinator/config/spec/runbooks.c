@@ -406,6 +406,8 @@ static void read_work(const struct service_reader *s, const struct yaml_node *no
         check_url(s, node, text);
     } else if (step->kind == RUN_PROGRAM) {
         check_program(s, node, text, runbook->input_count > 0);
+    } else if (step->kind == RUN_TRY && text_equal(text, "true")) {
+        find_error(s->findings, node, "try: write `try: standby`, or name a region");
     } else if (run_step_moves(step->kind) ||
                (step->kind == RUN_TRY && !text_equal(text, TRY_ANY_STANDBY))) {
         check_region(s, node, text);

@@ -346,7 +346,9 @@ static void count_run(struct apply *a, const struct event *event) {
     } else if (text_equal(event->detail, run_phase_text(RUN_DONE))) {
         tally->good++;
     } else if (has_given_way(a->state, event)) {
-        tally->missed++;
+        /* A refused try has an event of its own. */
+        const struct run *run = state_find_run(a->state, event->value);
+        tally->missed += run == NULL || !run_has_missed_its_try(run);
     } else {
         tally->bad++;
     }

@@ -204,6 +204,5 @@ enum core_error apply_lower(struct apply *a) {
         open_execution(a, c->service, region, EXECUTION_STANDBY, c->epoch, &plan);
     execution->is_of_try = true;
     (void)TEXT_COPY(execution->actor, WORDS_AUTO);
-    s->lowering.opened_wall_ms = a->command->wall_ms;
     return CORE_OK;
 }

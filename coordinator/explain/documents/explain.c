@@ -211,6 +211,9 @@ static json_t *headline(const struct story *story) {
         return document_text("NOT REPAIRED: somebody changed a record or a fence. Only the "
                              "provider's own log, such as CloudTrail, can tell who");
     }
+    if (s->execution.is_of_try && execution_is_open(&s->execution)) {
+        return open_headline(story);
+    }
     if (story->of_execution) {
         return ended_headline(story);
     }

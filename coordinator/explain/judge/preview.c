@@ -194,7 +194,7 @@ static void read_standby_gates(const struct facts *facts, struct move_preview *r
                      ret->gates);
     const struct service *s = &facts->state->services[ret->service];
     if (s->suspect.open || execution_is_open(&s->execution)) {
-        ret->gates[GATE_IN_PROGRESS].result = GATE_FAIL;
+        ret->gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_FAIL, .value = 1};
     }
     ret->failing = 0;
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {

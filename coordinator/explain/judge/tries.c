@@ -49,6 +49,14 @@ enum dns_use tries_judge_dns(const struct facts *facts, uint32_t service, uint32
     return use;
 }
 
+/* Whether a move's size follows the active region's copies, and those aren't recorded yet. */
+static bool lacks_peak(const struct facts *facts, uint32_t service, uint32_t capacity) {
+    const struct service *s = &facts->state->services[service];
+    return facts->state->spec.services[service].capacity[capacity].replicas == 0 &&
+           s->peaks[capacity] == 0 &&
+           facts_read_copies(facts, service, capacity, s->active).ready > 0;
+}
+
 /* Returns true if the capacity's last reading forbids the try, and then writes why. */
 static bool say_capacity_obstacle(const struct facts *facts, uint32_t service, uint32_t capacity,
                                   uint32_t region, char why[CONCERN_TEXT_SIZE]) {
@@ -77,13 +85,30 @@ static bool say_capacity_obstacle(const struct facts *facts, uint32_t service, u
         concern_say(why,
                     "an autoscaler still runs %" PRIu32 " copies of %s in %s, so none would start",
                     copies.asked, spec->name, name);
-    } else if (copies.are_workers && spec->standby == 0 && spec->tried == TRIED_UNLESS_WORKERS) {
-        concern_say(why,
-                    "%s takes no requests, so its copies may take jobs from the active region. "
-                    "Write `try: false` in that capacity, or `try: true` if that does no harm",
-                    spec->name);
+    } else if (lacks_peak(facts, service, capacity)) {
+        concern_say(
+            why,
+            "Noctua hasn't counted the active region's copies of %s yet. Try again in a moment",
+            spec->name);
     }
     return why[0] != '\0';
+}
+
+bool tries_say_unasked_workers(const struct facts *facts, uint32_t service, uint32_t region,
+                               char why[CONCERN_TEXT_SIZE]) {
+    const struct spec_service *of_service = &facts->state->spec.services[service];
+    for (uint32_t c = 0; c < of_service->capacity_count; c++) {
+        const struct spec_capacity *spec = &of_service->capacity[c];
+        if (spec->has_standby && spec->standby == 0 && spec->tried == TRIED_UNLESS_WORKERS &&
+            facts_read_copies(facts, service, c, region).are_workers) {
+            concern_say(why,
+                        "%s takes no requests, so its copies may take jobs from the active region. "
+                        "Write `try: false` in that capacity, or `try: true` if that does no harm",
+                        spec->name);
+            return true;
+        }
+    }
+    return false;
 }
 
 bool tries_say_obstacle(const struct facts *facts, const struct move_preview *preview,
@@ -106,7 +131,8 @@ bool tries_say_obstacle(const struct facts *facts, const struct move_preview *pr
             return true;
         }
     }
-    return tries_judge_dns(facts, service, preview->to, why) != DNS_LEADS_HOME;
+    return tries_say_unasked_workers(facts, service, preview->to, why) ||
+           tries_judge_dns(facts, service, preview->to, why) != DNS_LEADS_HOME;
 }
 
 void tries_say_missing_keys(const struct spec_service *spec, char why[CONCERN_TEXT_SIZE]) {
@@ -132,9 +158,12 @@ void tries_say_record(const struct facts *facts, const struct try_record *record
         /* The detail may quote the platform, and the HTTP port shows only Noctua's own words. */
         concern_say(text, "the try of %s failed on %.10s%s%s", record->region, at,
                     facts->for_http ? "" : ": ", facts->for_http ? "" : record->detail);
-        if (!text_starts_with(record->detail, CAPACITY_TRY_FAILS)) {
+        if (text_ends_with(record->detail, " ready")) {
             concern_say(text, " (see the platform's events)");
         }
+    } else if (record->start_ms == 0) {
+        concern_say(text, "the try of %s passed on %.10s, but no copy had to start", record->region,
+                    at);
     } else {
         concern_say(text, "the try of %s passed on %.10s, with %" PRIu32 " %s in %s",
                     record->region, at, record->copies, record->copies == 1 ? "copy" : "copies",

@@ -167,8 +167,9 @@ static void add_cautions(struct ready *ready, uint32_t capacity, const char *wha
 static void add_unready_standby(struct ready *ready, uint32_t capacity, const char *what) {
     uint32_t to = ready->rehearsal->to;
     struct copies_facts copies = facts_read_copies(ready->facts, ready->service, capacity, to);
+    bool is_tried = ready->facts->state->services[ready->service].lowering.region[0] != '\0';
     if (copies.known && !copies.lacks_ready && copies.asked > 0 && copies.ready == 0 &&
-        copies.words[0] == '\0') {
+        copies.words[0] == '\0' && !is_tried) {
         ready_warn(ready, what, "no obstacle",
                    "in %s, none of %" PRIu32 " copies is ready, and a move would wait for them. "
                    "Check that they start, and that their probes don't depend on /active or /lease",

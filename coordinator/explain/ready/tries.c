@@ -10,7 +10,21 @@
 
 #define TRY_COUNTS_MS (UINT64_C(35) * 24 * 3600 * 1000)
 
+static void warn_of_refused_runbook(struct ready *ready) {
+    const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
+    char why[CONCERN_TEXT_SIZE] = "";
+    for (uint32_t i = 0; i < spec->runbook_count; i++) {
+        if (spec->runbooks[i].steps[0].kind == RUN_TRY &&
+            tries_say_unasked_workers(ready->facts, ready->service, ready->rehearsal->to, why)) {
+            ready_warn(ready, "try", "no obstacle", "runbook %s can't begin: %s",
+                       spec->runbooks[i].name, why);
+            return;
+        }
+    }
+}
+
 void ready_add_try(struct ready *ready) {
+    warn_of_refused_runbook(ready);
     const struct facts *facts = ready->facts;
     uint32_t to = ready->rehearsal->to;
     const char *region = region_name(facts->state, to);

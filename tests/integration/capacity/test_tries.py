@@ -98,6 +98,13 @@ def test_a_try_finds_a_fault_and_passes_when_it_is_mended(tmp_path):
         assert [move["kind"] for move in group.ask("history")["moves"]] == ["try", "adopt"]
 
 
+def test_a_try_names_the_tool_that_resets_the_count(tmp_path):
+    with cold(tmp_path) as group:
+        group.world.kubernetes(WEST, object=APP, undo={"replicas": 0, "after_ms": 700})
+        status, said = run_try(group, "--wait")
+        assert status != 0 and "set back by argocd" in said.partition("Result:")[2], said
+
+
 def test_a_runbook_tests_the_raised_standby(tmp_path):
     with cold(tmp_path, WEEKLY) as group:
         group.ctl("run", "nocturnal", "weekly", "--yes", "--wait")

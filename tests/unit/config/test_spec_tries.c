@@ -26,6 +26,7 @@ TEST(test_what_is_refused) {
         {"try: weekly", "steps: [wait: 1s]", "true"},
         {"minimum: 2", "steps: [try: standby]", "write `standby`, or `try: false`"},
         {"try: false", "steps: [try: standby]", "no `capacity` that a try could raise"},
+        {"standby: 0", "steps: [try: true]", "write `try: standby`"},
         {"standby: 0", "steps: [try: mars]", "mars"},
         {"standby: 0", "steps: [wait: 1s, try: standby]", "first step"},
         {"standby: 0", "steps: [try: standby, restart: app]", "would act on the active region"},

@@ -321,8 +321,9 @@ TEST(test_a_failed_lowering_is_repeated_after_ever_longer_pauses, PLAY) {
     struct group *group = open_try();
     pass_try(group);
     assert_lowering_opens(group);
-    const uint32_t pauses_s[] = {30, 30, 60, 120, 240, 480, 900, 900};
+    const uint32_t pauses_s[] = {60, 180, 420, 900, 900};
     for (size_t i = 0; i < ARRAY_LENGTH(pauses_s); i++) {
+        play_wait(group, 60); /* the pause begins at its end, so that the spec can be changed */
         fail_lowering(group);
         assert_false(play_lead(group, pauses_s[i] - 2));
         assert_true(play_lead(group, pauses_s[i] / 5));
@@ -441,6 +442,7 @@ TEST(test_a_scheduled_try_that_is_refused_counts_as_missed, PLAY) {
     assert_int_equal(start_try_step(group, run, "us-west-2", EXECUTION_SWITCHOVER), CORE_MALFORMED);
     assert_int_equal(play_run_step(group, run, RUN_STEP_FAILED), CORE_OK);
     assert_true(run_gave_way(run) && group_saw(group, EVENT_RUN_MISSED));
+    assert_int_equal(record_of(group)->missed, 1);
     assert_int_equal(record_of(group)->bad, 0);
 }
 

@@ -43,6 +43,7 @@ static struct facts look(void) {
 static struct spec_capacity *add_app(void) {
     struct spec_capacity *app = spec_add_capacity(&group.state->spec, "app");
     app->has_standby = true;
+    app->replicas = 3;
     answers = ANSWERS_RIGHT;
     copies = (struct copies_facts){.known = true, .read_ms = 1, .words = ""};
     zone = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
@@ -69,6 +70,19 @@ TEST(test_a_try_leaves_alone_a_standby_that_somebody_has_raised, SHOWN) {
     expect_obstacle(EXECUTION_TRY, "can't be read: forbidden");
     copies.read_ms = 0;
     expect_obstacle(EXECUTION_TRY, "hasn't been read yet");
+}
+
+TEST(test_a_try_waits_until_the_size_of_a_move_is_known, SHOWN) {
+    add_app()->replicas = 0;
+    copies.ready = 1;
+    expect_obstacle(EXECUTION_TRY, "hasn't counted");
+}
+
+TEST(test_an_open_try_is_explained_as_such, SHOWN) {
+    add_app();
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_TRY, 0), CORE_OK);
+    explain();
+    assert_non_null(strstr(json_string_value(at("headline")), "TRYING"));
 }
 
 TEST(test_idle_workers_are_tried_only_on_request, SHOWN) {

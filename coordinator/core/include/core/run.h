@@ -178,6 +178,11 @@ static inline bool run_tries(const struct run *run) {
     return run->steps[0].what.kind == RUN_TRY;
 }
 
+/* Whether the try of a scheduled run that has ended was refused, so that nothing was done. */
+static inline bool run_has_missed_its_try(const struct run *run) {
+    return run->scheduled && run_tries(run) && run->to[0] == '\0';
+}
+
 /* Whether a person must approve a step, or decide how the run goes on. */
 static inline bool run_waits_for_person(const struct run *run) {
     return run_is_open(run) && run->asked_wall_ms != 0;

@@ -157,11 +157,10 @@ struct try_record {
 
 /* A standby that a try has raised, and that Noctua must lower again. */
 struct owed_lowering {
-    char region[NAME_SIZE];  /* "" if nothing is owed */
-    uint64_t epoch;          /* of the try */
-    uint64_t run;            /* the number of the open run that uses the standby, or 0 */
-    uint64_t since_wall_ms;  /* when the try began, then when it ended, then when its run ended */
-    uint64_t opened_wall_ms; /* when the last LOWER entry was applied, or 0 */
+    char region[NAME_SIZE]; /* "" if nothing is owed */
+    uint64_t epoch;         /* of the try */
+    uint64_t run;           /* the number of the open run that uses the standby, or 0 */
+    uint64_t since_wall_ms; /* when the try began, then when it ended, then when its run ended */
 };
 
 /* The last lowering that has sent a request, and ended without seeing its effect. */

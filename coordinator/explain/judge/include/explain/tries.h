@@ -25,6 +25,10 @@ enum dns_use tries_judge_dns(const struct facts *facts, uint32_t service, uint32
  * writes why. Returns false for all other operations. */
 bool tries_say_obstacle(const struct facts *facts, const struct move_preview *preview,
                         char why[CONCERN_TEXT_SIZE]);
+/* Returns true if no try can begin until the spec says whether to start its workers, and then
+ * appends that. */
+bool tries_say_unasked_workers(const struct facts *facts, uint32_t service, uint32_t region,
+                               char why[CONCERN_TEXT_SIZE]);
 /* Appends what the spec lacks if no plan can be made for a try. */
 void tries_say_missing_keys(const struct spec_service *spec, char why[CONCERN_TEXT_SIZE]);
 
