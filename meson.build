@@ -132,11 +132,12 @@ subdir('proto')
 subdir('coordinator')
 subdir('client')
 subdir('hold')
+subdir('rds')
 subdir('deploy')
 subdir('tests')
 
 # What the Makefile builds; ninja without a target builds every test as well.
-product = [noctuad, noctuad_manual, noctuactl, noctuactl_pages, noctua_hold]
+product = [noctuad, noctuad_manual, noctuactl, noctuactl_pages, noctua_hold, noctua_rds]
 alias_target('product', product)
 alias_target('demo', product, world_exe, demo_replica_set, route53_tool)
 # What most integration tests run.
@@ -146,6 +147,7 @@ alias_target(
   noctuad_test_points,
   noctuactl,
   noctua_hold,
+  noctua_rds,
   world_exe,
   route53_tool,
   aws_tools,

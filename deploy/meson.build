@@ -32,7 +32,7 @@ install_data(
   install_dir: manual_dir / 'examples',
   install_tag: 'doc',
 )
-foreach folder : ['helm', 'knot', 'nocturnal', 'patroni', 'redis']
+foreach folder : ['helm', 'knot', 'nocturnal', 'patroni', 'rds', 'redis']
   install_subdir(folder, install_dir: manual_dir / 'examples', install_tag: 'doc')
 endforeach
 # File by file, because a folder in which Terraform has run also holds its state and a group's keys.

@@ -108,6 +108,7 @@ static DEFINE_TABLE(database_reading_table, struct database_reading, database_re
     ROW_TIME(struct database_reading, lag_age_ms),
     ROW_TEXT(struct database_reading, obstacle),
     ROW_TIME(struct database_reading, lag_since_ms),
+    ROW_BOOL(struct database_reading, is_one_way),
 );
 
 DEFINE_TABLE(report_opinion_table, struct report_opinion, observed_opinion,

@@ -12,6 +12,7 @@ config_dep = declare_dependency(
     'notify.c',
     'notify_text.c',
     'query_window.c',
+    'rds_command.c',
     'schedule_text.c',
     'secret.c',
     'spec/backups.c',

@@ -74,7 +74,8 @@ struct database_finding database_find_in_view(const struct database_view *view, 
         .lag_age_ms = there->has_lag ? there->lag_age_ms : UINT64_MAX,
     };
     if (to < REGION_MAX && __builtin_popcount(view->primaries) == 1) {
-        uint32_t followers = view->regions[__builtin_ctz(view->primaries)].followers;
+        const struct database_reading *primary = &view->regions[__builtin_ctz(view->primaries)];
+        uint32_t followers = primary->is_one_way ? 0 : primary->followers;
         finding.can_hand_over = ((view->primaries | followers) >> to & 1) != 0;
     }
     return finding;

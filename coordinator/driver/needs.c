@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "base/aws_partition.h"
 #include "core/public_url.h"
+#include "config/rds_command.h"
 #include "config/secret.h"
 #include "config/sources.h"
 #include "spec/reader.h"
@@ -203,8 +204,65 @@ static void list_public_url_needs(const struct needs *needs, const struct spec_s
     }
 }
 
-static void list_runbook_needs(const struct needs *needs, const struct spec_runbook *runbook) {
+/* A command doesn't name a global cluster's members, but AWS demands the right to the global
+ * cluster too, which limits a statement for all clusters. */
+static void list_rds_promotion_needs(const struct needs *needs, const struct rds_command *command,
+                                     const char *region) {
+    const char *instance = rds_command_instance(command, region);
+    char arn[RDS_NAME_SIZE + 128];
+    struct aws_need need = {
+        command->role, command->external_id, .resource = arn,
+        .actions = {"rds:FailoverGlobalCluster", "rds:SwitchoverGlobalCluster"}};
+    if (instance != NULL) {
+        (void)snprintf(arn, sizeof arn, "arn:%s:rds:%s:*:db:%s", needs_partition(needs), region,
+                       instance);
+        needs_aws(needs,
+                  &(struct aws_need){command->role, command->external_id,
+                                     .actions = {"rds:PromoteReadReplica"}, .resource = arn});
+    } else if (command->global_cluster[0] != '\0') {
+        (void)snprintf(arn, sizeof arn, "arn:%s:rds::*:global-cluster:%s", needs_partition(needs),
+                       command->global_cluster);
+        needs_aws(needs, &need);
+        (void)snprintf(arn, sizeof arn, "arn:%s:rds:%s:*:cluster:*", needs_partition(needs),
+                       region);
+        needs_aws(needs, &need);
+    }
+}
+
+/* Lists what noctua-rds needs, if that is the program of the spec's command `text`. */
+static void list_rds_needs(const struct needs *needs, uint32_t service, const char *text) {
+    struct rds_command command;
+    struct error error;
+    if (rds_command_read(text, &command, &error) != ERROR_OK) {
+        return;
+    }
+    struct aws_need reading = {
+        command.role, command.external_id, .resource = "*",
+        .actions = {"cloudwatch:GetMetricStatistics", "rds:DescribeDBInstances"}};
+    if (command.global_cluster[0] != '\0') {
+        reading.actions[2] = "rds:DescribeDBClusters";
+        reading.actions[3] = "rds:DescribeGlobalClusters";
+    }
+    needs_aws(needs, &reading);
+    for (uint32_t r = 0; r < needs->spec->region_count; r++) {
+        const char *region = needs->spec->regions[r].name;
+        if (!spec_may_serve(needs->spec, service, r)) {
+            continue;
+        }
+        needs_aws_host(needs, "rds", region, "databases", "RDS");
+        needs_aws_host(needs, "monitoring", region, "databases", "the lag in CloudWatch");
+        if (command.promotes) {
+            list_rds_promotion_needs(needs, &command, region);
+        }
+    }
+}
+
+static void list_runbook_needs(const struct needs *needs, uint32_t service,
+                               const struct spec_runbook *runbook) {
     for (uint32_t i = 0; i < runbook->step_count; i++) {
+        if (runbook->steps[i].kind == RUN_PROGRAM) {
+            list_rds_needs(needs, service, runbook->steps[i].text);
+        }
         if (runbook->steps[i].kind == RUN_HTTP) {
             list_url_host(needs, runbook->steps[i].text, "runbooks", "a runbook's step `http`");
         }
@@ -251,11 +309,14 @@ void needs_list(const struct needs *needs, const struct notify *notify) {
         list_public_url_needs(needs, service);
 #define X(number, NAME, word, ...) word##_needs(needs, s);
 #include "core/target_kinds.def"
+        for (uint32_t i = 0; i < service->database_count; i++) {
+            list_rds_needs(needs, s, service->databases[i].program);
+        }
         for (uint32_t i = 0; i < service->backup_count; i++) {
             list_backup_needs(needs, &service->backups[i]);
         }
         for (uint32_t i = 0; i < service->runbook_count; i++) {
-            list_runbook_needs(needs, &service->runbooks[i]);
+            list_runbook_needs(needs, s, &service->runbooks[i]);
         }
     }
     for (uint32_t i = 0; i < notify->receiver_count; i++) {

@@ -42,6 +42,15 @@ static const char *read_lag(struct parse *parse, const json_t *value) {
     return read_number(value, TIME_MAX_MS, &parse->answer.lag_ms);
 }
 
+static const char *read_lag_age(struct parse *parse, const json_t *value) {
+    return read_number(value, TIME_MAX_MS / 2, &parse->answer.lag_age_ms);
+}
+
+static const char *read_one_way(struct parse *parse, const json_t *value) {
+    parse->answer.is_one_way = json_is_true(value);
+    return json_is_boolean(value) ? NULL : "true or false";
+}
+
 static const char *read_followers(struct parse *parse, const json_t *value) {
     for (size_t i = 0; i < json_array_size(value); i++) {
         const char *name = json_string_value(json_array_get(value, i));
@@ -79,9 +88,10 @@ static enum error_code read_key(struct parse *parse, const char *key, const json
     static const struct {
         const char *key;
         const char *(*read)(struct parse *parse, const json_t *value);
-    } readers[] = {{"role", read_role},         {"position", read_position},
-                   {"lag_ms", read_lag},        {"followers", read_followers},
-                   {"obstacle", read_obstacle}, {"warnings", read_warnings}};
+    } readers[] = {{"role", read_role},          {"position", read_position},
+                   {"lag_ms", read_lag},         {"followers", read_followers},
+                   {"obstacle", read_obstacle},  {"warnings", read_warnings},
+                   {"lag_age_ms", read_lag_age}, {"one_way", read_one_way}};
     for (size_t i = 0; i < ARRAY_LENGTH(readers); i++) {
         if (text_equal(key, readers[i].key)) {
             const char *wanted = json_is_null(value) ? NULL : readers[i].read(parse, value);

@@ -91,6 +91,7 @@ static void set_lag(struct database_region *region, uint64_t lag_ms, uint64_t be
     region->lag_ms = lag_ms;
     region->lag_began_ms = began_ms;
     region->lag_live_ms = live_ms;
+    region->lag_delay_ms = 0;
 }
 
 /* A standby's lag runs from the newest mark that lists it and whose position it has reached, to the
@@ -159,6 +160,7 @@ void database_history_add(struct database_history *history, const struct spec_da
                source->role == DATABASE_PRIMARY && (source->followers >> region & 1) != 0) {
         /* A standby that has lost its primary may well believe that it lacks nothing. */
         set_lag(&history->regions[region], answer->lag_ms, answer->began_ms, live_ms);
+        history->regions[region].lag_delay_ms = answer->lag_age_ms;
     }
 }
 
@@ -170,6 +172,7 @@ struct database_reading database_history_read(const struct database_history *his
         reading.began_index = known->answer.began_index;
         reading.age_ms = history->now_ms - known->answer.began_ms;
         reading.followers = known->answer.followers;
+        reading.is_one_way = known->answer.is_one_way;
         for (uint32_t r = 0; r < REGION_MAX; r++) {
             reading.followers &= ~((uint32_t)history->regions[r].has_diverged << r);
         }
@@ -178,8 +181,8 @@ struct database_reading database_history_read(const struct database_history *his
     }
     if (reading.has_lag) {
         reading.lag_ms = known->lag_ms;
-        reading.lag_age_ms = history->live_ms - known->lag_live_ms;
-        reading.lag_since_ms = history->now_ms - known->lag_began_ms;
+        reading.lag_age_ms = history->live_ms - known->lag_live_ms + known->lag_delay_ms;
+        reading.lag_since_ms = history->now_ms - known->lag_began_ms + known->lag_delay_ms;
     }
     return reading;
 }

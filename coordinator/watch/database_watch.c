@@ -315,8 +315,10 @@ void database_watch_add_to_report(struct database_watch *watch, struct report *r
         struct watched *watched = watch->watched[i];
         advance_history(watch, watched);
         for (uint32_t r = 0; r < report->region_count; r++) {
-            report->opinions[watched->service][r].databases[watched->database] =
-                database_history_read(&watched->history, r);
+            struct database_reading reading = database_history_read(&watched->history, r);
+            reading.is_one_way &=
+                state_has(poller_state(&watch->poller), FEATURE_ONE_WAY_DATABASES);
+            report->opinions[watched->service][r].databases[watched->database] = reading;
         }
     }
 }

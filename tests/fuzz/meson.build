@@ -64,6 +64,7 @@ fuzz_targets = {
   'policy': {'message': 'node_report', 'mode_bytes': 1, 'link_with': core_group},
   'program': {'dependencies': program_dep},
   'raft': {'dependencies': [replica_dep, raft_dep]},
+  'rds': {'dependencies': rds_dep},
   'reply': {
     'message': 'reply',
     'mode_bytes': 2,

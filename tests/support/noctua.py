@@ -28,6 +28,7 @@ NOCTUAD_TEST_POINTS = BUILD / "coordinator" / "main" / "noctuad-test-points"
 NOCTUAD_NEXT = BUILD / "coordinator" / "main" / "noctuad-next"
 NOCTUACTL = BUILD / "client" / "noctuactl"
 HOLD = BUILD / "hold" / "noctua-hold"
+RDS = BUILD / "rds" / "noctua-rds"
 WORLD = BUILD / "tests" / "world" / "noctua-world"
 
 FEATURE_LEVEL = 6  # of this version

@@ -35,6 +35,7 @@ foreach module : [
   'endpoints',
   'operators',
   'client',
+  'rds',
   'alloc',
 ]
   if import('fs').exists(module / 'meson.build')

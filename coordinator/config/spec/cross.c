@@ -7,6 +7,7 @@
 
 #include "config/name_findings.h"
 #include "config/spec.h"
+#include "config/rds_command.h"
 #include "core/pace.h"
 #include "core/promise.h"
 #include "settings.h"
@@ -411,6 +412,19 @@ static void check_shared_databases(const struct spec_reader *reader, uint32_t se
     }
 }
 
+/* These are only warnings, because a spec may have a program of its own by that name. */
+static void check_rds_commands(const struct spec_reader *reader, uint32_t service) {
+    const struct spec_service *s = &reader->spec->services[service];
+    for (uint32_t d = 0; d < s->database_count; d++) {
+        struct error doubt;
+        if (rds_command_doubt(reader->spec, service, d, &doubt)) {
+            find_warning(reader->findings, yaml_find(reader->services[service].node, "databases"),
+                         "%s, read by Noctua's `rds`: %s", s->databases[d].name,
+                         text_clean(doubt.message));
+        }
+    }
+}
+
 static void check_record_values(const struct spec_reader *reader, uint32_t service) {
     for (uint32_t i = 0; i < reader->spec->services[service].record_count; i++) {
         struct name_findings found = {.count = 0};
@@ -450,6 +464,7 @@ void check_spec(const struct spec_reader *reader) {
             check_steering(reader, service);
             check_query_windows(reader, service);
             check_shared_databases(reader, service);
+            check_rds_commands(reader, service);
             check_rpo(reader, service);
             check_rto(reader, service);
         }

@@ -61,6 +61,9 @@ bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_
         } else if (primary != to && (view.regions[primary].followers >> to & 1) == 0) {
             concern_say(text, "the primary of %s in %s doesn't list %s as a follower", name,
                         region_name(facts->state, primary), region_name(facts->state, to));
+        } else if (primary != to && view.regions[primary].is_one_way &&
+                   (failing & GATE_BIT(GATE_DATABASE_SOURCE)) != 0) {
+            concern_say(text, "only a failover can promote %s, and that can't be reversed", name);
         } else {
             continue;
         }

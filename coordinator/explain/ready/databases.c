@@ -2,6 +2,8 @@
  * for their gates are added by gates.c, so these rows give the causes, and warn of risks. */
 #include "explain/databases.h"
 
+#include "base/text.h"
+#include "config/rds_command.h"
 #include "core/pace.h"
 #include "explain/group.h"
 #include "explain/words.h"
@@ -93,6 +95,17 @@ static void add_sharer(struct ready *ready, uint32_t database) {
     }
 }
 
+static void add_rds_doubt(struct ready *ready, uint32_t database) {
+    const struct spec *spec = &ready->facts->state->spec;
+    struct error doubt;
+    /* The doubt may quote a program's arguments, which the HTTP port doesn't show. */
+    if (!ready->facts->for_http && rds_command_doubt(spec, ready->service, database, &doubt)) {
+        ready_warn(ready, "database set-up", "no warning", "%s: %s",
+                   spec->services[ready->service].databases[database].name,
+                   text_clean(doubt.message));
+    }
+}
+
 void ready_add_databases(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     for (uint32_t d = 0; d < spec->database_count; d++) {
@@ -103,6 +116,7 @@ void ready_add_databases(struct ready *ready) {
         add_programs_warnings(ready, d);
         add_limits(ready, &spec->databases[d]);
         add_sharer(ready, d);
+        add_rds_doubt(ready, d);
     }
     if (spec->database_count > 0 && spec->policy.lease_ms == 0) {
         ready_warn(ready, "lease", "a lease",

@@ -243,6 +243,20 @@ def test_every_call_in_the_code_has_its_permission():
         "AWS checks only these as a part of other calls")
 
 
+def test_rds_may_promote_only_the_named_databases():
+    def promotions(spec):
+        return {(action, resource) for action, _, resource in grants(needs(json.dumps(spec))["aws"][0]["policy"])
+                if action.startswith("rds:") and "Describe" not in action}
+
+    spec, replica = (yaml.safe_load(example) for example in manual.examples(manual.read("topics/rds.md"), "yaml"))
+    assert promotions(spec) == {
+        (f"rds:{verb}GlobalCluster", f"arn:aws:rds:{resource}") for verb in ("Failover", "Switchover")
+        for resource in (":*:global-cluster:orders", "us-east-1:*:cluster:*", "us-west-2:*:cluster:*")}
+    spec["services"]["shop"].update(replica)
+    assert promotions(spec) == {("rds:PromoteReadReplica", f"arn:aws:rds:{resource}")
+                                for resource in ("us-east-1:*:db:reports", "us-west-2:*:db:reports-west")}
+
+
 def test_only_ready_by_needs_the_load_balancer():
     without = EVERYTHING.replace(", ready_by: load_balancer", "")
     assert "elasticloadbalancing" not in json.dumps(needs(without))

@@ -17,7 +17,7 @@ def known_words():
     """Each command with all options that it takes."""
     everywhere = set(re.findall(OPTION, ctl("--help").stdout.partition("Options of every command:")[2]))
     known = {command: own | everywhere for command, own in commands_and_options().items()}
-    for program in (noctua.NOCTUAD, noctua.HOLD):
+    for program in (noctua.NOCTUAD, noctua.HOLD, noctua.RDS):
         shown = subprocess.run([program, "--help"], capture_output=True, text=True, check=True).stdout
         known[program.name] = set(re.findall(OPTION, shown))
     return {**known, "": everywhere}

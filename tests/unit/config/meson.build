@@ -21,6 +21,7 @@ foreach name : [
   'spec_notify',
   'spec_own_zone',
   'spec_public_url',
+  'spec_rds',
   'spec_sources',
   'spec_starts',
   'spec_tries',

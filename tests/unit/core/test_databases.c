@@ -297,6 +297,16 @@ TEST(test_a_destination_may_be_down_for_as_long_as_its_database_changes, PLAY) {
     assert_int_equal(group_execution(group)->turn, TURN_UNDO);
 }
 
+TEST(test_a_one_way_primary_hands_over_to_nobody) {
+    struct database_view view = {.primaries = BIT(EAST)};
+    view.regions[EAST] =
+        (struct database_reading){.role = DATABASE_PRIMARY, .followers = BIT(WEST)};
+    assert_true(database_find_in_view(&view, WEST).can_hand_over);
+    view.regions[EAST].is_one_way = true;
+    assert_false(database_find_in_view(&view, WEST).can_hand_over);
+    assert_true(database_find_in_view(&view, EAST).can_hand_over);
+}
+
 static enum reason reason_after_errors_in_the_west(bool was_down) {
     struct group *group = open_with(0);
     play_order(group, EXECUTION_SWITCHOVER, WEST);

@@ -168,6 +168,18 @@ TEST(test_a_standbys_own_lag_counts_only_while_it_is_listed, HISTORY) {
     assert_int_equal(database_history_read(&history, WEST).lag_age_ms, 5000);
 }
 
+TEST(test_a_lag_that_was_measured_earlier_is_that_much_older, HISTORY) {
+    answer(EAST, "{\"role\": \"primary\", \"followers\": [\"us-west-2\"], \"one_way\": true}");
+    answer(WEST, "{\"role\": \"standby\", \"lag_ms\": 200, \"lag_age_ms\": 180000}");
+    pass(5000, false);
+    assert_int_equal(lag_of(WEST), 200);
+    assert_int_equal(database_history_read(&history, WEST).lag_age_ms, 185000);
+    assert_int_equal(database_history_read(&history, WEST).lag_since_ms, 185000);
+    assert_true(database_history_read(&history, EAST).is_one_way);
+    answer(WEST, BY_ITSELF, 0);
+    assert_int_equal(database_history_read(&history, WEST).lag_age_ms, 0);
+}
+
 TEST(test_the_age_stands_still_while_the_source_is_voted_down, HISTORY) {
     read_round(100, 100);
     pass(8000, false);

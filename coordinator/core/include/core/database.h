@@ -28,6 +28,8 @@ struct database_reading {
     /* The node's applied log index when the reading began, and how long ago that was. */
     uint64_t began_index, age_ms;
     uint32_t followers; /* for a primary, a bitmask of the regions that stream from it */
+    /* A promotion can't stop this primary first, or be reversed, so no switchover is possible. */
+    bool is_one_way;
     /* How far the region is behind the database that has the service's latest writes, and how old
      * that measurement is. A failed reading leaves the last measurement in place. */
     bool has_lag;
@@ -59,7 +61,8 @@ struct database_view {
 struct database_finding {
     enum database_role role;
     bool has_obstacle;
-    /* Exactly one region is read as primary, and it is the destination or lists it as follower. */
+    /* Exactly one region is read as primary, and it is the destination, or lists it as follower and
+     * isn't one-way. */
     bool can_hand_over;
     uint64_t lag_ms, lag_age_ms; /* UINT64_MAX if unknown */
 };

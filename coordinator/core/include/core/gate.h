@@ -130,7 +130,7 @@
       "a database in the destination can't be promoted", \
       "a database can't take over", GATE_UNSAFE_DATABASE) \
     X(DATABASE_SOURCE, "database_source", true, COUNT, \
-      "each of `databases` has one primary, which is the switchover's destination or lists it as a follower. It can't be skipped; wait, or use a failover", \
+      "each of `databases` has one primary, which is the switchover's destination or lists it as a follower and isn't `one_way`. It can't be skipped; wait, or use a failover", \
       "a database's primary can't hand over", \
       NULL, GATE_UNSAFE_DATABASE)
 /* clang-format on */

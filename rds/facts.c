@@ -1,0 +1,241 @@
+/* Parses the replies of RDS and CloudWatch (facts.h). A list's items are read whatever their names
+ * are, because those names differ from list to list. */
+#include "facts.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "aws/text.h"
+#include "aws/xml_document.h"
+#include "base/text.h"
+
+#define LAG_VALUE_MAX 1e12
+
+struct item {
+    const struct xml_document *document;
+    const struct xml_node *node;
+};
+
+static struct item child(struct item item, const char *name) {
+    return (struct item){item.document, xml_child(item.document, item.node, name)};
+}
+
+static struct item first_in(struct item item, const char *list) {
+    return (struct item){item.document, xml_first_child(item.document, child(item, list).node)};
+}
+
+static struct item next(struct item item) {
+    return (struct item){item.document, xml_next(item.document, item.node)};
+}
+
+static const char *text_of(struct item item, const char *name) {
+    return xml_child_text_or_empty(item.document, item.node, name);
+}
+
+static bool is_true(struct item item, const char *name) {
+    return text_equal(text_of(item, name), "true");
+}
+
+static bool is_named(struct item item, const char *key, const char *name) {
+    return name != NULL && strcasecmp(text_of(item, key), name) == 0;
+}
+
+static void copy_line(char *to, size_t size, const char *text) {
+    to[0] = '\0';
+    (void)text_append(to, size, "%s", text);
+    (void)text_make_line(text_clean(to));
+}
+
+/* An ARN is arn:PARTITION:rds:REGION:ACCOUNT:KIND:NAME. Returns false for any other text. */
+static bool read_arn(const char *arn, struct rds_member *ret) {
+    char copy[RDS_ARN_SIZE];
+    const char *fields[7];
+    char *rest = copy;
+    if (!TEXT_COPY(copy, arn) || !text_is_line(arn)) {
+        return false;
+    }
+    for (size_t i = 0; i < ARRAY_LENGTH(fields); i++) {
+        fields[i] = strsep(&rest, ":");
+    }
+    return fields[6] != NULL && aws_partition_find(fields[3]) != NULL && TEXT_COPY(ret->arn, arn) &&
+           TEXT_COPY(ret->region, fields[3]) && TEXT_COPY(ret->name, fields[6]);
+}
+
+static void add_member(struct rds_facts *facts, const struct rds_member *member) {
+    if (facts->member_count < RDS_MEMBER_MAX) {
+        facts->members[facts->member_count++] = *member;
+    }
+}
+
+/* --- global clusters --- */
+
+/* At rest, FailoverState is missing or empty. AWS's list of its statuses is incomplete, so any word
+ * means that an operation runs. */
+static struct rds_operation read_operation(struct item state) {
+    struct rds_member to = {.region = ""};
+    const char *status = text_of(state, "Status");
+    struct rds_operation operation = {.is_running = status[0] != '\0',
+                                      .allows_loss = is_true(state, "IsDataLossAllowed"),
+                                      .is_cancelled = text_equal(status, "cancelling")};
+    (void)read_arn(text_of(state, "ToDbClusterArn"), &to);
+    (void)TEXT_COPY(operation.to, to.region);
+    return operation;
+}
+
+static void read_global_cluster(struct rds_facts *facts, struct item global) {
+    if (facts->is_found ||
+        !is_named(global, "GlobalClusterIdentifier", facts->command->global_cluster)) {
+        return;
+    }
+    facts->is_found = true;
+    copy_line(facts->engine, sizeof facts->engine, text_of(global, "Engine"));
+    copy_line(facts->global_version, sizeof facts->global_version,
+              text_of(global, "EngineVersion"));
+    facts->operation = read_operation(child(global, "FailoverState"));
+    for (struct item one = first_in(global, "GlobalClusterMembers"); one.node != NULL;
+         one = next(one)) {
+        const char *link = text_of(one, "SynchronizationStatus");
+        struct rds_member member = {.is_writer = is_true(one, "IsWriter"),
+                                    .is_connected =
+                                        link[0] == '\0' || text_equal(link, "connected")};
+        if (read_arn(text_of(one, "DBClusterArn"), &member)) {
+            add_member(facts, &member);
+        }
+    }
+}
+
+static void read_cluster(struct rds_facts *facts, struct item cluster) {
+    const struct rds_member *own = rds_find_member(facts, facts->region);
+    if (facts->is_found || own == NULL || !is_named(cluster, "DBClusterIdentifier", own->name)) {
+        return;
+    }
+    facts->is_found = true;
+    copy_line(facts->status, sizeof facts->status, text_of(cluster, "Status"));
+    copy_line(facts->version, sizeof facts->version, text_of(cluster, "EngineVersion"));
+    facts->has_pending_changes = first_in(cluster, "PendingModifiedValues").node != NULL;
+    for (struct item one = first_in(cluster, "DBClusterMembers"); one.node != NULL;
+         one = next(one)) {
+        /* A secondary may mark none of its instances. */
+        if (facts->instance_count++ == 0 || is_true(one, "IsClusterWriter")) {
+            copy_line(facts->writer_instance, sizeof facts->writer_instance,
+                      text_of(one, "DBInstanceIdentifier"));
+        }
+    }
+}
+
+static void read_cluster_instance(struct rds_facts *facts, struct item instance) {
+    if (is_named(instance, "DBInstanceIdentifier", facts->writer_instance)) {
+        facts->is_found = true;
+        copy_line(facts->writer_status, sizeof facts->writer_status,
+                  text_of(instance, "DBInstanceStatus"));
+    }
+}
+
+/* --- read replicas --- */
+
+static void read_instance(struct rds_facts *facts, struct item instance) {
+    const struct rds_command *command = facts->command;
+    if (facts->is_found ||
+        !is_named(instance, "DBInstanceIdentifier", rds_command_instance(command, facts->region))) {
+        return;
+    }
+    facts->is_found = true;
+    facts->instance_count = 1;
+    copy_line(facts->engine, sizeof facts->engine, text_of(instance, "Engine"));
+    copy_line(facts->status, sizeof facts->status, text_of(instance, "DBInstanceStatus"));
+    (void)TEXT_COPY(facts->writer_status, facts->status);
+    facts->is_replica = text_of(instance, "ReadReplicaSourceDBInstanceIdentifier")[0] != '\0';
+    facts->is_replicating = facts->is_replica;
+    for (struct item one = first_in(instance, "StatusInfos"); one.node != NULL; one = next(one)) {
+        if (text_equal(text_of(one, "StatusType"), "read replication")) {
+            facts->is_replicating &= text_equal(text_of(one, "Status"), "replicating");
+        }
+    }
+    /* A replica in another region is listed by its ARN. Only the command's replicas count. */
+    for (struct item one = first_in(instance, "ReadReplicaDBInstanceIdentifiers"); one.node != NULL;
+         one = next(one)) {
+        struct rds_member replica = {.is_connected = true};
+        const char *wanted = read_arn(xml_text(one.document, one.node), &replica)
+                                 ? rds_command_instance(command, replica.region)
+                                 : NULL;
+        if (wanted != NULL && strcasecmp(wanted, replica.name) == 0) {
+            add_member(facts, &replica);
+        }
+    }
+}
+
+/* --- lags --- */
+
+/* The points come in no order. */
+static void read_point(struct rds_facts *facts, struct item point) {
+    const char *number = text_of(point, "Maximum");
+    char *end;
+    struct rds_lag lag = {.is_known = true, .value = strtod(number, &end)};
+    bool is_number = end != number && *end == '\0' && fabs(lag.value) <= LAG_VALUE_MAX;
+    if (is_number && aws_parse_time(text_of(point, "Timestamp"), &lag.wall_ms) &&
+        (!facts->lag.is_known || lag.wall_ms > facts->lag.wall_ms)) {
+        facts->is_found = true;
+        facts->lag = lag;
+    }
+}
+
+/* --- pages --- */
+
+static const struct {
+    const char *action, *result, *list;
+    void (*read)(struct rds_facts *facts, struct item item);
+} pages[RDS_PAGE_COUNT] = {
+#define ACTION(name) name, name "Result"
+    [RDS_PAGE_GLOBAL_CLUSTERS] = {ACTION("DescribeGlobalClusters"), "GlobalClusters",
+                                  read_global_cluster},
+    [RDS_PAGE_CLUSTERS] = {ACTION("DescribeDBClusters"), "DBClusters", read_cluster},
+    [RDS_PAGE_CLUSTER_INSTANCES] = {ACTION("DescribeDBInstances"), "DBInstances",
+                                    read_cluster_instance},
+    [RDS_PAGE_INSTANCES] = {ACTION("DescribeDBInstances"), "DBInstances", read_instance},
+    [RDS_PAGE_METRIC] = {ACTION("GetMetricStatistics"), "Datapoints", read_point},
+#undef ACTION
+};
+
+const char *rds_page_action(enum rds_page page) {
+    return pages[page].action;
+}
+
+enum error_code rds_facts_add(struct rds_facts *facts, enum rds_page page, const char *body,
+                              size_t size_bytes, char ret_marker[RDS_MARKER_SIZE],
+                              struct error *error) {
+    struct xml_document document;
+    enum error_code code = xml_parse(body, size_bytes, &document, error);
+    if (code != ERROR_OK) {
+        return code;
+    }
+    struct item result = child((struct item){&document, xml_root(&document)}, pages[page].result);
+    if (result.node == NULL || !text_copy(ret_marker, RDS_MARKER_SIZE, text_of(result, "Marker"))) {
+        code = error_set(error, ERROR_PROTOCOL, "the reply is no answer to %s", pages[page].action);
+    }
+    for (struct item one = first_in(result, pages[page].list); code == ERROR_OK && one.node != NULL;
+         one = next(one)) {
+        pages[page].read(facts, one);
+    }
+    xml_finish(&document);
+    return code;
+}
+
+const struct rds_member *rds_find_member(const struct rds_facts *facts, const char *region) {
+    for (uint32_t i = 0; i < facts->member_count; i++) {
+        if (text_equal(facts->members[i].region, region)) {
+            return &facts->members[i];
+        }
+    }
+    return NULL;
+}
+
+const struct rds_member *rds_find_writer(const struct rds_facts *facts) {
+    for (uint32_t i = 0; i < facts->member_count; i++) {
+        if (facts->members[i].is_writer) {
+            return &facts->members[i];
+        }
+    }
+    return NULL;
+}

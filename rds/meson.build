@@ -1,0 +1,16 @@
+# The parts without I/O, which unit tests and the fuzzer link too.
+rds_dep = declare_dependency(
+  link_with: static_library('rds', 'facts.c', 'promotion.c', 'role.c', dependencies: aws_dep),
+  include_directories: include_directories('.'),
+  dependencies: aws_dep,
+)
+
+noctua_rds = executable(
+  'noctua-rds',
+  'api.c',
+  'main.c',
+  'promote.c',
+  'status.c',
+  dependencies: [rds_dep, jansson_dep],
+  install: true,
+)

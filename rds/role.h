@@ -1,0 +1,22 @@
+/* What the facts about one region mean: the database's role there, and what would keep it from
+ * being promoted. Pure. */
+#ifndef RDS_ROLE_H
+#define RDS_ROLE_H
+
+#include "core/database.h"
+#include "facts.h"
+
+/* Whether the region has the global cluster's writer, or an instance that is no replica. Such a
+ * database may still be unable to take writes. */
+bool rds_is_writer(const struct rds_facts *facts);
+/* Returns DATABASE_PRIMARY, DATABASE_STANDBY or DATABASE_CHANGING. */
+enum database_role rds_role(const struct rds_facts *facts);
+/* Whether AWS shows the cluster or instance as `modifying`, as it does during a promotion. */
+bool rds_is_modifying(const struct rds_facts *facts);
+/* Whether the region is a standby that receives the primary's writes. */
+bool rds_is_following(const struct rds_facts *facts);
+
+/* Writes why the region can't take writes or be promoted. Returns false if nothing is known. */
+bool rds_find_obstacle(const struct rds_facts *facts, char ret[DATABASE_OBSTACLE_SIZE]);
+
+#endif

@@ -1,0 +1,5 @@
+test(
+  'rds-promotion',
+  executable('test-rds-promotion', 'test_promotion.c', dependencies: [rds_dep, cmocka_dep]),
+  suite: 'unit',
+)

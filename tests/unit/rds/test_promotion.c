@@ -1,0 +1,222 @@
+/* The role that facts about RDS mean, and each decision of a promotion from east to west. */
+#include "promotion.h"
+
+#include <string.h>
+
+#include "base/text.h"
+#include "role.h"
+#include "test.h"
+
+#define EAST "us-east-1"
+#define WEST "us-west-2"
+
+static const struct rds_command global = {.global_cluster = "orders"};
+static const struct rds_command replicas = {.instance_count = 2};
+static struct rds_facts east, west;
+static struct rds_promotion promotion;
+static struct rds_decision made;
+static uint64_t now_ms;
+
+static void begin(enum rds_move move, const struct rds_command *command) {
+    east = (struct rds_facts){
+        .command = command,
+        .region = EAST,
+        .members = {{.region = EAST, .is_writer = true}, {.region = WEST, .is_connected = true}},
+        .member_count = command == &global ? 2 : 0,
+        .status = "available",
+        .writer_status = "available",
+        .instance_count = 1,
+    };
+    west = east;
+    west.region = WEST;
+    west.is_replica = west.is_replicating = command == &replicas;
+    promotion = (struct rds_promotion){.move = move};
+    now_ms = 1000000;
+}
+
+static void make_west_the_writer(void) {
+    west.members[0].is_writer = west.is_replica = false;
+    west.members[1].is_writer = true;
+}
+
+static void show_operation(const char *to, bool allows_loss) {
+    west.operation = (struct rds_operation){.is_running = true, .allows_loss = allows_loss};
+    (void)TEXT_COPY(west.operation.to, to);
+}
+
+/* `source` is the reading of the writer's region, if the promotion asks for one. */
+static enum rds_next decide_with(const struct rds_facts *source, uint64_t after_ms) {
+    now_ms += after_ms;
+    bool is_asked = rds_promotion_source(&promotion, &west) != NULL;
+    made = rds_promotion_decide(&promotion, &west, is_asked ? source : NULL, now_ms);
+    return made.next;
+}
+
+static enum rds_next decide(uint64_t after_ms) {
+    return decide_with(&east, after_ms);
+}
+
+static void answer(enum rds_answer what) {
+    (void)error_set(&promotion.trouble, ERROR_REFUSED, "AWS's reason");
+    rds_promotion_note(&promotion, what, now_ms);
+}
+
+static void assert_sends(enum rds_next next, enum rds_change change, const char *at) {
+    assert_int_equal(next, RDS_SEND);
+    assert_int_equal(made.change, change);
+    assert_string_equal(made.at, at);
+}
+
+static void assert_gives_up(enum rds_next next, const char *words) {
+    assert_int_equal(next, RDS_GIVE_UP);
+    assert_non_null(strstr(made.words, words));
+}
+
+TEST(test_routine_work_leaves_a_primary_usable) {
+    static const struct {
+        const char *status;
+        enum database_role role;
+        bool is_obstacle;
+    } rows[] = {
+        {"available", DATABASE_PRIMARY, false},
+        {"backing-up", DATABASE_PRIMARY, false},
+        {"modifying", DATABASE_PRIMARY, false},
+        {"a-status-of-next-year", DATABASE_PRIMARY, false},
+        {"rebooting", DATABASE_CHANGING, false},
+        {"", DATABASE_CHANGING, false},
+        {"storage-full", DATABASE_CHANGING, true},
+        {"inaccessible-encryption-credentials", DATABASE_CHANGING, true},
+    };
+    char obstacle[DATABASE_OBSTACLE_SIZE];
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        begin(RDS_MOVE_FAILOVER, &global);
+        (void)TEXT_COPY(east.writer_status, rows[i].status);
+        assert_int_equal(rds_role(&east), rows[i].role);
+        assert_int_equal(rds_find_obstacle(&east, obstacle), rows[i].is_obstacle);
+    }
+}
+
+TEST(test_only_a_patch_level_may_differ) {
+    static const char *const rows[][3] = {
+        {"16.6", "16.6", ""},
+        {"16.6", "16.8", "upgrade"},
+        {"16.6", "", ""},
+        {"8.0.mysql_aurora.3.05.2", "8.0.mysql_aurora.3.05.1", ""},
+        {"8.0.mysql_aurora.3.05.2", "8.0.mysql_aurora.3.06.2", "upgrade"},
+    };
+    char obstacle[DATABASE_OBSTACLE_SIZE];
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        begin(RDS_MOVE_FAILOVER, &global);
+        (void)TEXT_COPY(west.version, rows[i][0]);
+        (void)TEXT_COPY(west.global_version, rows[i][1]);
+        assert_int_equal(rds_find_obstacle(&west, obstacle), rows[i][2][0] != '\0');
+        assert_non_null(strstr(obstacle, rows[i][2]));
+    }
+}
+
+TEST(test_a_switchover_goes_to_the_writers_region_once) {
+    begin(RDS_MOVE_SWITCHOVER, &global);
+    assert_sends(decide(0), RDS_SWITCH_OVER, EAST);
+    answer(RDS_ACCEPTED);
+    assert_int_equal(decide(50000), RDS_WAIT); /* the reads are stale */
+    show_operation(WEST, false);
+    assert_int_equal(decide(600000), RDS_WAIT);
+    make_west_the_writer();
+    assert_int_equal(decide(3000), RDS_WAIT);
+    west.operation.is_running = false;
+    assert_int_equal(decide(3000), RDS_SUCCEED);
+}
+
+TEST(test_a_primary_is_watched_if_no_operation_was_seen) {
+    begin(RDS_MOVE_UNDO, &global);
+    make_west_the_writer();
+    assert_int_equal(decide(0), RDS_WAIT);
+    assert_int_equal(decide(9000), RDS_WAIT);
+    assert_int_equal(decide(1000), RDS_SUCCEED);
+}
+
+TEST(test_an_unanswered_request_is_repeated_only_if_nothing_shows) {
+    begin(RDS_MOVE_FAILOVER, &global);
+    assert_null(rds_promotion_source(&promotion, &west));
+    assert_sends(decide(0), RDS_FAIL_OVER, WEST);
+    answer(RDS_UNANSWERED);
+    assert_int_equal(decide(9000), RDS_WAIT);
+    assert_sends(decide(1000), RDS_FAIL_OVER, WEST);
+    answer(RDS_UNANSWERED);
+    show_operation(WEST, true);
+    assert_int_equal(decide(20000), RDS_WAIT);
+    make_west_the_writer(); /* the operation stays while the old region is dead */
+    assert_int_equal(decide(3000), RDS_SUCCEED);
+}
+
+TEST(test_an_abandoned_switchover_fails) {
+    begin(RDS_MOVE_SWITCHOVER, &global);
+    show_operation(WEST, false);
+    assert_int_equal(decide(0), RDS_WAIT);
+    west.operation.is_running = false;
+    assert_gives_up(decide(3000), "abandoned");
+}
+
+TEST(test_only_a_refused_switchover_is_given_up) {
+    static const struct {
+        enum rds_move move;
+        enum rds_answer answer;
+        enum rds_next after_30_s;
+    } rows[] = {
+        {RDS_MOVE_SWITCHOVER, RDS_REFUSED, RDS_GIVE_UP},
+        {RDS_MOVE_SWITCHOVER, RDS_THROTTLED, RDS_SEND},
+        {RDS_MOVE_FAILOVER, RDS_REFUSED, RDS_SEND},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
+        begin(rows[i].move, &global);
+        answer(rows[i].answer);
+        assert_int_equal(decide(1000), RDS_WAIT);
+        assert_int_equal(decide(28000), RDS_SEND);
+        assert_int_equal(decide(1000), rows[i].after_30_s);
+    }
+    answer(RDS_FORBIDDEN);
+    assert_gives_up(decide(0), "AWS's reason");
+}
+
+TEST(test_a_failover_overtakes_only_a_switchover_to_its_region) {
+    begin(RDS_MOVE_FAILOVER, &global);
+    show_operation("eu-west-1", false);
+    assert_int_equal(decide(0), RDS_WAIT);
+    show_operation(WEST, false);
+    assert_sends(decide(3000), RDS_FAIL_OVER, WEST);
+}
+
+TEST(test_only_an_undo_allows_loss_when_the_writer_stays_silent) {
+    begin(RDS_MOVE_UNDO, &global);
+    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
+    assert_sends(decide(9000), RDS_SWITCH_OVER, EAST);
+    assert_int_equal(decide_with(NULL, 3000), RDS_WAIT);
+    assert_sends(decide_with(NULL, 10000), RDS_FAIL_OVER, WEST);
+
+    begin(RDS_MOVE_SWITCHOVER, &global);
+    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
+    assert_gives_up(decide_with(NULL, 30000), "no answer");
+}
+
+TEST(test_a_cluster_without_an_instance_is_not_promoted) {
+    begin(RDS_MOVE_FAILOVER, &global);
+    west.instance_count = 0;
+    assert_gives_up(decide(0), "no instance");
+}
+
+TEST(test_a_replica_is_promoted_only_by_a_failover) {
+    begin(RDS_MOVE_SWITCHOVER, &replicas);
+    assert_gives_up(decide(0), "noctuactl failover");
+    begin(RDS_MOVE_FAILOVER, &replicas);
+    assert_sends(decide(0), RDS_PROMOTE_REPLICA, WEST);
+    answer(RDS_ACCEPTED);
+    (void)TEXT_COPY(west.status, "rebooting");
+    assert_int_equal(rds_role(&west), DATABASE_CHANGING);
+    assert_int_equal(decide(120000), RDS_WAIT);
+    make_west_the_writer();
+    assert_int_equal(decide(3000), RDS_WAIT);
+    (void)TEXT_COPY(west.status, "backing-up");
+    assert_int_equal(decide(3000), RDS_SUCCEED);
+}
