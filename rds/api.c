@@ -171,11 +171,11 @@ static enum error_code say_failure(const struct rds_api *api, const struct call 
                          call->service == &cloudwatch ? "cloudwatch" : "rds", call->action,
                          call->error.message);
     }
-    bool may_pass = call->outcome != AWS_REFUSED || is_refused_as(call, AWS_ERROR_THROTTLED) ||
-                    is_refused_as(call, AWS_ERROR_SERVER) ||
+    bool may_pass = call->outcome != AWS_REFUSED || is_refused_as(call, AWS_ERROR_SERVER) ||
                     is_refused_as(call, AWS_ERROR_STRANGE) ||
                     is_refused_as(call, AWS_ERROR_CREDENTIALS);
-    return error_set(error, may_pass ? ERROR_UNAVAILABLE : ERROR_REFUSED, "%s: %s",
+    enum error_code code = may_pass ? ERROR_UNAVAILABLE : ERROR_REFUSED;
+    return error_set(error, is_refused_as(call, AWS_ERROR_THROTTLED) ? ERROR_LIMIT : code, "%s: %s",
                      call->outcome == AWS_NO_KEYS ? "no AWS credentials" : call->action,
                      call->error.message);
 }
@@ -191,7 +191,7 @@ static enum error_code ask(struct rds_api *api, struct call *call, struct error 
         uint64_t pause_ms =
             entropy_between(&entropy_system, 0, (uint64_t)BACKOFF_FIRST_MS << attempt);
         enum error_code code = say_failure(api, call, error);
-        if (!error_retryable(code) || call->outcome == AWS_NO_KEYS || attempt == ATTEMPT_MAX ||
+        if (!rds_may_pass(code) || call->outcome == AWS_NO_KEYS || attempt == ATTEMPT_MAX ||
             now_ms() + pause_ms + BACKOFF_FIRST_MS >= call->deadline_ms) {
             return code;
         }
@@ -219,7 +219,7 @@ static enum error_code read_pages(struct rds_api *api, struct call *call, enum r
         add(call, "Marker", marker);
     }
     call->count--;
-    return error_set(error, ERROR_LIMIT, "%s has over %d pages", call->action, PAGE_MAX);
+    return error_set(error, ERROR_PROTOCOL, "%s has over %d pages", call->action, PAGE_MAX);
 }
 
 static enum error_code describe(struct rds_api *api, enum rds_page page, const char *key,

@@ -12,8 +12,14 @@ struct rds_api *rds_api_create(const struct rds_command *command, const char *re
                                struct error *error);
 void rds_api_destroy(struct rds_api *api);
 
-/* Asks one region, and no other, about its database. If error_retryable accepts the error, the
- * cause may pass by itself. Otherwise the message says what to change. */
+/* Whether the cause of a reading's error may pass by itself. ERROR_LIMIT means that AWS throttles.
+ */
+static inline bool rds_may_pass(enum error_code code) {
+    return code == ERROR_LIMIT || error_retryable(code);
+}
+
+/* Asks one region, and no other, about its database. Unless the cause of an error may pass, its
+ * message says what to change. */
 enum error_code rds_read(struct rds_api *api, const char *region, struct rds_facts *ret,
                          struct error *error);
 

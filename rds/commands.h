@@ -10,8 +10,8 @@ enum error_code rds_print_status(struct rds_api *api, const char *region, const 
                                  struct error *error);
 
 /* Returns when the region has the writer, or can't get it. Only the runbook's timeout bounds the
- * wait for an operation of AWS. */
-enum error_code rds_promote(struct rds_api *api, const char *region, enum rds_move move,
-                            struct error *error);
+ * wait for an operation of AWS. `from` is the region that the move leaves, or NULL. */
+enum error_code rds_promote(struct rds_api *api, const char *from, const char *region,
+                            enum rds_move move, struct error *error);
 
 #endif

@@ -117,16 +117,21 @@ static void read_cluster(struct rds_facts *facts, struct item cluster) {
     facts->has_pending_changes = first_in(cluster, "PendingModifiedValues").node != NULL;
     for (struct item one = first_in(cluster, "DBClusterMembers"); one.node != NULL;
          one = next(one)) {
-        /* A secondary may mark none of its instances. */
-        if (facts->instance_count++ == 0 || is_true(one, "IsClusterWriter")) {
+        facts->instance_count++;
+        if (is_true(one, "IsClusterWriter")) {
             copy_line(facts->writer_instance, sizeof facts->writer_instance,
                       text_of(one, "DBInstanceIdentifier"));
         }
     }
 }
 
+/* A secondary may mark none of its instances as the writer. An available one then speaks for it. */
 static void read_cluster_instance(struct rds_facts *facts, struct item instance) {
-    if (is_named(instance, "DBInstanceIdentifier", facts->writer_instance)) {
+    bool is_better = facts->writer_status[0] == '\0' ||
+                     text_equal(text_of(instance, "DBInstanceStatus"), "available");
+    if (facts->writer_instance[0] == '\0'
+            ? is_better
+            : is_named(instance, "DBInstanceIdentifier", facts->writer_instance)) {
         facts->is_found = true;
         copy_line(facts->writer_status, sizeof facts->writer_status,
                   text_of(instance, "DBInstanceStatus"));

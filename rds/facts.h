@@ -45,7 +45,8 @@ struct rds_facts {
     char status[RDS_WORD_SIZE], version[RDS_WORD_SIZE];
     bool has_pending_changes;
     uint32_t instance_count;
-    /* The cluster's instance that takes the writes, or would after a promotion. */
+    /* The cluster's instance that takes the writes, if one is marked, and the status of that or the
+     * best instance. */
     char writer_instance[RDS_NAME_SIZE], writer_status[RDS_WORD_SIZE];
     bool is_replica, is_replicating;
 

@@ -40,6 +40,13 @@ static enum rds_move find_move(void) {
                                         : RDS_MOVE_SWITCHOVER;
 }
 
+/* Returns NULL unless the move leaves another of the command's instances. */
+static const char *find_origin(const struct rds_command *command) {
+    const char *from = variable("NOCTUA_FROM");
+    return rds_command_instance(command, from) != NULL && !text_equal(from, command->region) ? from
+                                                                                             : NULL;
+}
+
 static enum error_code find_region(struct rds_command *command, struct error *error) {
     if (!command->promotes) {
         return command->region[0] != '\0'
@@ -81,8 +88,9 @@ int main(int argc, char **argv) {
         return complain(&error, EXIT_FAILED);
     }
     enum error_code code =
-        command.promotes ? rds_promote(api, command.region, find_move(), &error)
-                         : rds_print_status(api, command.region, variable("NOCTUA_KEYS"), &error);
+        command.promotes
+            ? rds_promote(api, find_origin(&command), command.region, find_move(), &error)
+            : rds_print_status(api, command.region, variable("NOCTUA_KEYS"), &error);
     rds_api_destroy(api);
     return code == ERROR_OK ? EXIT_SUCCESS : complain(&error, EXIT_FAILED);
 }

@@ -33,10 +33,10 @@ static struct rds_decision look(struct rds_api *api, const char *region,
     return rds_promotion_decide(promotion, read, of_source, clock_boottime_ms(&clock_system));
 }
 
-enum error_code rds_promote(struct rds_api *api, const char *region, enum rds_move move,
-                            struct error *error) {
+enum error_code rds_promote(struct rds_api *api, const char *from, const char *region,
+                            enum rds_move move, struct error *error) {
     static struct rds_facts there;
-    struct rds_promotion promotion = {.move = move};
+    struct rds_promotion promotion = {.move = move, .from = from};
     struct rds_decision last = {.words = ""};
     for (;;) {
         struct rds_decision decision = look(api, region, &promotion, &there);

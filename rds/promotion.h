@@ -2,8 +2,8 @@
  *
  * RDS's calls take no token and no condition, and its reads may be stale. So the program never
  * relies on its own memory alone, and is safe to run twice: it reads first, and waits for an
- * operation that is running. No request names the current writer, because that would cancel a
- * switchover. */
+ * operation that is running. No request names a cluster that is read as the writer, because that
+ * would cancel a switchover. */
 #ifndef RDS_PROMOTION_H
 #define RDS_PROMOTION_H
 
@@ -11,13 +11,16 @@
 
 enum rds_move { RDS_MOVE_SWITCHOVER, RDS_MOVE_FAILOVER, RDS_MOVE_UNDO };
 
-/* Times are of CLOCK_BOOTTIME, and 0 means never. Begin with a zeroed struct that has `move`. */
+/* Times are of CLOCK_BOOTTIME, and 0 means never. Begin with a zeroed struct that has `move` and
+ * `from`. */
 struct rds_promotion {
     enum rds_move move;
+    const char *from;        /* the region that the move leaves, or NULL */
     bool has_seen_operation; /* one that leads to the destination */
     bool is_accepted;        /* AWS has accepted the last request */
     uint64_t sent_ms;        /* when the last request ended that may have taken effect */
-    uint64_t refused_since_ms, primary_since_ms;
+    uint64_t refused_since_ms, unread_since_ms, primary_since_ms;
+    uint64_t overtake_ms;    /* when a failover may next be sent into a running switchover */
     uint64_t source_down_ms; /* since when the writer's region isn't read as primary */
     uint64_t next_send_ms;
     uint32_t failures;
@@ -33,8 +36,8 @@ struct rds_decision {
     char words[2 * ERROR_MESSAGE_MAX]; /* for the runbook's output */
 };
 
-/* Returns the writer's region if the decision needs a reading of it, and otherwise NULL. A failover
- * never does, because that region may be dead. */
+/* Returns the old writer's region if the decision needs a reading of it, and otherwise NULL. A
+ * failover never does, because that region may be dead. */
 const char *rds_promotion_source(const struct rds_promotion *promotion,
                                  const struct rds_facts *there);
 

@@ -53,13 +53,15 @@ bool rds_is_modifying(const struct rds_facts *facts) {
     return text_equal(facts->status, "modifying") || text_equal(facts->writer_status, "modifying");
 }
 
-enum database_role rds_role(const struct rds_facts *facts) {
+bool rds_has_failed_over(const struct rds_facts *facts) {
     const struct rds_operation *operation = &facts->operation;
-    /* AWS may go on showing a failover for as long as the old region is dead. */
-    bool has_failed_over_here = operation->allows_loss && !operation->is_cancelled &&
-                                text_equal(operation->to, facts->region) && rds_is_writer(facts) &&
-                                !rds_is_modifying(facts);
-    if (operation->is_running && !has_failed_over_here) {
+    const struct rds_member *writer = rds_find_writer(facts);
+    return operation->allows_loss && !operation->is_cancelled && writer != NULL &&
+           text_equal(operation->to, writer->region) && !rds_is_modifying(facts);
+}
+
+enum database_role rds_role(const struct rds_facts *facts) {
+    if (facts->operation.is_running && !rds_has_failed_over(facts)) {
         return DATABASE_CHANGING;
     }
     if (rds_is_writer(facts)) {

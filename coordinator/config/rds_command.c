@@ -11,6 +11,8 @@
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-._"
 /* CloudWatch's newest value is assumed to be up to four minutes old. */
 #define LAG_AGE_LEAST_MS 300000
+/* A reading gives RDS 6 s, and CloudWatch 2.5 s. */
+#define READING_LEAST_MS 10000
 /* AWS needs some minutes for a promotion, and one switchover is known to have taken eight. */
 #define PROMOTION_LEAST_MS 600000
 
@@ -239,6 +241,11 @@ bool rds_command_doubt(const struct spec *spec, uint32_t service, uint32_t datab
         (void)error_set(ret_doubt, ERROR_INVALID,
                         "CloudWatch reports the lag minutes late, which would block every "
                         "failover: write `max_lag_age: 6m`");
+        return true;
+    }
+    if (s->databases[database].timeout_ms < READING_LEAST_MS) {
+        (void)error_set(ret_doubt, ERROR_INVALID,
+                        "a slow answer of AWS would block every move: write `timeout: 10s`");
         return true;
     }
     return false;

@@ -185,9 +185,9 @@ class Rds(http.server.ThreadingHTTPServer):
         link = xml(ReadReplicaDBInstanceIdentifiers=items("ReadReplicaDBInstanceIdentifier", [
             arn(replica, "db", "reports") for replica in state["replicas"] if region == source]))
         if region in state["replicas"]:
-            is_broken = self.link_drops and source in state["dead"]
+            health = "error" if self.link_drops and source in state["dead"] else "replicating"
             link = xml(ReadReplicaSourceDBInstanceIdentifier=arn(source, "db", "reports"), StatusInfos=xml(
-                DBInstanceStatusInfo=xml(StatusType="read replication", Status="error" if is_broken else "replicating")))
+                DBInstanceStatusInfo=xml(StatusType="read replication", Status=health)))
         return self.page(form, "DBInstances", "DBInstance", [xml(
             DBInstanceIdentifier=f"reports-{region}", Engine="mysql",
             DBInstanceStatus=state["statuses"].get(region, "available")) + link])

@@ -74,6 +74,11 @@ def test_a_drill_there_and_back(tmp_path, world, receiver):
     rds = Rds()
     with shop(tmp_path, world, receiver, rds) as group:
         assert not group.warnings("database set-up")
+        rds.fault("DescribeGlobalClusters", "AccessDenied", 1000)
+        noctua.wait_until(lambda: "allow rds:DescribeGlobalClusters" in " ".join(
+            group.ctl("ready", "nocturnal", check=False).stdout.split()), 60, "`ready` names the permission")
+        with rds.lock:
+            rds.faults.clear()
         for region in (WEST, EAST):
             switch_over(group, region)
             wait_until_served(group, rds, region)

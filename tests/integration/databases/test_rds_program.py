@@ -5,7 +5,7 @@ import subprocess
 
 import noctua
 import pytest
-from rds_world import Rds
+from rds_world import Rds, arn
 
 EAST, WEST, EU = noctua.REGIONS
 GLOBAL = ("--global-cluster", "orders")
@@ -86,7 +86,8 @@ def test_throttled_reads_are_repeated():
 
 
 @pytest.mark.parametrize("arguments, status, words", [
-    (("status", "--global-cluster", "order", EAST), 1, "AWS has no global cluster order: correct the name, or add --role"),
+    (("status", "--global-cluster", "order", EAST), 1,
+     "AWS has no global cluster order: correct the name, or add --role"),
     (("status", "--instance", f"{EAST}=a", EAST), 1, "AWS has no instance a: correct the name"),
     (("status", "--instance", f"{EAST}=a", WEST), 1, f"add --instance {WEST}=NAME"),
     (("status", *GLOBAL, EU), 1, f"orders has no cluster in {EU}: add one"),
@@ -141,10 +142,11 @@ def test_a_failover_never_asks_the_dead_region(settings):
 @pytest.mark.slow
 @pytest.mark.parametrize("overtakes", [True, False])
 def test_a_failover_overtakes_a_switchover_or_waits_for_it(overtakes):
-    with Rds(switchover_s=15, overtakes=overtakes) as rds:
-        rds.SwitchoverGlobalCluster(EAST, {"TargetDbClusterIdentifier": f"arn:aws:rds:{WEST}:111122223333:cluster:orders-{WEST}"})
+    with Rds(overtakes=overtakes) as rds:
+        rds.begin({"TargetDbClusterIdentifier": arn(WEST, "cluster", "orders")}, False)
+        rds.later(45, rds.operation, lambda: rds.set(writer=WEST, writable={WEST}, operation=None))
         assert promote(rds, "failover")[0] == 0 and rds.writable("orders") == [WEST]
-        assert len(started(rds)) == overtakes
+        assert len(started(rds)) == overtakes and len(rds.changes()) == 1
 
 
 @pytest.mark.slow
@@ -161,3 +163,16 @@ def test_a_replica_is_promoted_only_after_its_reboot(early):
         rds.kill(EAST)
         assert promote(rds, "failover", REPLICA)[0] == 0 and rds.writable("reports") == [WEST]
         assert started(rds) == [("PromoteReadReplica", WEST)]
+
+
+def test_an_undo_moves_a_living_writer_without_loss():
+    with Rds() as rds:
+        rds.fault("Switchover.*", "InvalidDBClusterStateFault")
+        assert promote(rds, "undo")[0] == 0 and rds.writable("orders") == [WEST] and not rds.allowed_loss()
+
+
+def test_no_switchover_leaves_a_promoted_replicas_writes_behind():
+    with Rds() as rds:
+        rds.set(replicas=set())
+        done = run(rds, "promote", *REPLICA, NOCTUA_FROM=WEST, NOCTUA_TO=EAST, NOCTUA_MOVE_KIND="switchover")
+        assert done.returncode == 1 and f"the instance in {WEST} also takes writes" in done.stderr

@@ -1,6 +1,8 @@
 /* The warnings about a spec that uses the program `rds`. */
 #include "spec_scene.h"
 
+#include "config/rds_command.h"
+
 #define ORDERS "--global-cluster orders"
 #define BOTH "--instance us-east-1=a --instance=us-west-2=b"
 
@@ -9,7 +11,7 @@ static const char *doubt(const char *status, const char *promote, const char *ag
     char to[1024];
     (void)snprintf(to, sizeof to,
                    "    home: us-east-1\n"
-                   "    databases: {orders: {program: '%s', max_lag_age: %s}}\n"
+                   "    databases: {orders: {program: '%s', timeout: 10s, max_lag_age: %s}}\n"
                    "    before_switch: promote\n"
                    "    runbooks: {promote: {timeout: 20m, steps: [{run: '%s', timeout: %s}]}}\n",
                    status, age, promote, timeout);
@@ -53,4 +55,9 @@ TEST(test_each_mistake_is_named) {
     assert_non_null(strstr(doubt(status, "rds promote orders", "6m", "20m"), "step 1 of promote"));
     assert_non_null(strstr(doubt(status, promote, "30s", "20m"), "max_lag_age: 6m"));
     assert_non_null(strstr(doubt(status, promote, "6m", "1m"), "timeout: 20m"));
+    doubt(status, promote, "6m", "20m");
+    spec->services[0].databases[0].timeout_ms = 4000;
+    struct error said;
+    assert_true(rds_command_doubt(spec, 0, 0, &said));
+    assert_non_null(strstr(said.message, "timeout: 10s"));
 }

@@ -30,7 +30,7 @@ static void begin(enum rds_move move, const struct rds_command *command) {
     west = east;
     west.region = WEST;
     west.is_replica = west.is_replicating = command == &replicas;
-    promotion = (struct rds_promotion){.move = move};
+    promotion = (struct rds_promotion){.move = move, .from = EAST};
     now_ms = 1000000;
 }
 
@@ -165,6 +165,7 @@ TEST(test_only_a_refused_switchover_is_given_up) {
     } rows[] = {
         {RDS_MOVE_SWITCHOVER, RDS_REFUSED, RDS_GIVE_UP},
         {RDS_MOVE_SWITCHOVER, RDS_THROTTLED, RDS_SEND},
+        {RDS_MOVE_UNDO, RDS_REFUSED, RDS_SEND},
         {RDS_MOVE_FAILOVER, RDS_REFUSED, RDS_SEND},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
@@ -183,16 +184,89 @@ TEST(test_a_failover_overtakes_only_a_switchover_to_its_region) {
     show_operation("eu-west-1", false);
     assert_int_equal(decide(0), RDS_WAIT);
     show_operation(WEST, false);
+    assert_int_equal(decide(3000), RDS_WAIT);
+    assert_sends(decide(30000), RDS_FAIL_OVER, WEST);
+    answer(RDS_REFUSED);
+    assert_int_equal(decide(29000), RDS_WAIT);
+    assert_sends(decide(1000), RDS_FAIL_OVER, WEST);
+    answer(RDS_ACCEPTED);
+    assert_int_equal(decide(600000), RDS_WAIT);
+}
+
+TEST(test_a_failover_that_stays_listed_holds_no_third_region) {
+    begin(RDS_MOVE_FAILOVER, &global);
+    west.members[west.member_count++] = (struct rds_member){.region = "eu-west-1"};
+    show_operation("eu-west-1", true);
+    assert_int_equal(rds_role(&west), DATABASE_CHANGING);
+    assert_int_equal(decide(0), RDS_WAIT);
+    west.members[0].is_writer = false;
+    west.members[2].is_writer = true;
+    assert_int_equal(rds_role(&west), DATABASE_STANDBY);
     assert_sends(decide(3000), RDS_FAIL_OVER, WEST);
+}
+
+TEST(test_a_throttled_writer_is_not_down) {
+    for (enum rds_move move = RDS_MOVE_SWITCHOVER; move <= RDS_MOVE_UNDO; move += 2) {
+        begin(move, &global);
+        (void)error_set(&promotion.trouble, ERROR_LIMIT, "throttled");
+        assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
+        assert_int_equal(decide_with(NULL, 600000), RDS_WAIT);
+        assert_sends(decide(3000), RDS_SWITCH_OVER, EAST);
+    }
+}
+
+TEST(test_an_operation_restarts_the_wait_for_the_writer) {
+    begin(RDS_MOVE_UNDO, &global);
+    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
+    show_operation(EAST, false);
+    assert_int_equal(decide(120000), RDS_WAIT);
+    west.operation.is_running = false;
+    assert_int_equal(decide_with(NULL, 3000), RDS_WAIT);
+}
+
+TEST(test_no_switchover_ends_beside_a_second_writable_instance) {
+    begin(RDS_MOVE_SWITCHOVER, &replicas);
+    make_west_the_writer();
+    assert_gives_up(decide(0), "also takes writes");
+    east.is_replica = true;
+    assert_int_equal(decide(0), RDS_WAIT);
+    assert_int_equal(decide(10000), RDS_SUCCEED);
+}
+
+TEST(test_a_secondary_is_judged_by_its_best_instance) {
+    static const char *const pages[] = {
+        "<R><DescribeDBClustersResult><DBClusters><C><DBClusterIdentifier>w</DBClusterIdentifier>"
+        "<Status>available</Status><DBClusterMembers><M><DBInstanceIdentifier>a"
+        "</DBInstanceIdentifier></M><M><DBInstanceIdentifier>b</DBInstanceIdentifier></M>"
+        "</DBClusterMembers></C></DBClusters></DescribeDBClustersResult></R>",
+        "<R><DescribeDBInstancesResult><DBInstances><I><DBInstanceIdentifier>a"
+        "</DBInstanceIdentifier><DBInstanceStatus>deleting</DBInstanceStatus></I><I>"
+        "<DBInstanceIdentifier>b</DBInstanceIdentifier><DBInstanceStatus>available"
+        "</DBInstanceStatus></I></DBInstances></DescribeDBInstancesResult></R>"};
+    char marker[RDS_MARKER_SIZE], obstacle[DATABASE_OBSTACLE_SIZE];
+    struct error error;
+    struct rds_facts facts = {.command = &global,
+                              .region = WEST,
+                              .members = {{.region = WEST, .name = "w"}},
+                              .member_count = 1};
+    for (uint32_t i = 0; i < ARRAY_LENGTH(pages); i++) {
+        assert_int_equal(rds_facts_add(&facts, RDS_PAGE_CLUSTERS + i, pages[i], strlen(pages[i]),
+                                       marker, &error),
+                         ERROR_OK);
+    }
+    assert_int_equal(facts.instance_count, 2);
+    assert_false(rds_find_obstacle(&facts, obstacle));
 }
 
 TEST(test_only_an_undo_allows_loss_when_the_writer_stays_silent) {
     begin(RDS_MOVE_UNDO, &global);
     (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
-    assert_sends(decide(9000), RDS_SWITCH_OVER, EAST);
+    assert_sends(decide(59000), RDS_SWITCH_OVER, EAST);
     assert_int_equal(decide_with(NULL, 3000), RDS_WAIT);
-    assert_sends(decide_with(NULL, 10000), RDS_FAIL_OVER, WEST);
+    assert_int_equal(decide_with(NULL, 59000), RDS_WAIT);
+    assert_sends(decide_with(NULL, 1000), RDS_FAIL_OVER, WEST);
 
     begin(RDS_MOVE_SWITCHOVER, &global);
     (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
