@@ -117,6 +117,16 @@ static void judge_remembered(struct sim *sim, const struct state *state, uint32_
     }
 }
 
+/* After a lowering whose effect was never seen, the leader repeats the committed raise of a region
+ * that serves or is about to. Such a request has the eid of an early raise. */
+static bool may_defend_copies(const struct state *state, const struct service *service) {
+    const struct execution *execution = &service->execution;
+    uint32_t region = spec_find_region(&state->spec, service->unconfirmed.region);
+    bool is_destination = execution_is_open(execution) && execution_kind_moves(execution->kind) &&
+                          execution->to == region;
+    return region != NONE_INDEX && (region == service->active || is_destination);
+}
+
 void judge_early_raise(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
@@ -124,7 +134,7 @@ void judge_early_raise(struct sim *sim, const struct state *state, uint32_t s) {
     if (event != NULL && text_equal(event->service, service->name)) {
         judge_raise(sim, state, s, world_region_named(event->to));
     }
-    if (service->suspect.raised != 0) {
+    if (service->suspect.raised != 0 || may_defend_copies(state, service)) {
         char eid[EID_SIZE];
         eid_format(eid, service->name, state->incarnation, service->epoch + 1, STEP_MAX - 1);
         judged_add_eid(&sim->judged->raised, eid);
