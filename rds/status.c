@@ -45,14 +45,16 @@ static void add_lag(struct rds_api *api, struct rds_facts *facts, const char *ke
     } else if (rds_read_lag(api, facts, &lag_ms, &age_ms, &error) != ERROR_OK) {
         warn(warnings, "its lag is unknown: ", error.message);
     } else if (!facts->lag.is_known) {
-        warn(warnings, "CloudWatch has no lag for it from the last 15 minutes", "");
+        warn(warnings,
+             "CloudWatch has no lag for it. After a move, that is normal for some minutes", "");
     } else if (facts->lag.value < 0) {
         warn(warnings, "CloudWatch says that its replication has stopped", "");
     } else if (is_announced(keys, "lag_age_ms")) {
         (void)json_object_set_new(answer, "lag_ms", json_integer((json_int_t)lag_ms));
         (void)json_object_set_new(answer, "lag_age_ms", json_integer((json_int_t)age_ms));
     } else { /* the standby may have received nothing since the measurement */
-        (void)json_object_set_new(answer, "lag_ms", json_integer((json_int_t)(lag_ms + age_ms)));
+        (void)json_object_set_new(answer, "lag_ms",
+                                  json_integer((json_int_t)lag_ms + (json_int_t)age_ms));
     }
 }
 

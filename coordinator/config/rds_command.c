@@ -200,7 +200,7 @@ static enum error_code check_promotion(const struct spec_runbook *runbook,
                                        const struct rds_command *status, struct error *error) {
     for (uint32_t i = 0; i < runbook->step_count; i++) {
         const struct spec_run_step *step = &runbook->steps[i];
-        struct rds_command command;
+        struct rds_command command = {.promotes = false};
         enum error_code code = step->kind == RUN_PROGRAM
                                    ? rds_command_read(step->text, &command, error)
                                    : ERROR_NOT_FOUND;
@@ -247,6 +247,42 @@ bool rds_command_doubt(const struct spec *spec, uint32_t service, uint32_t datab
         (void)error_set(ret_doubt, ERROR_INVALID,
                         "a slow answer of AWS would block every move: write `timeout: 10s`");
         return true;
+    }
+    return false;
+}
+
+/* With `promotion` NULL, returns whether `rds` reads any of the service's databases. */
+static bool is_watched(const struct spec_service *s, const struct rds_command *promotion) {
+    for (uint32_t d = 0; d < s->database_count; d++) {
+        struct rds_command status = {.promotes = false};
+        struct error error;
+        if (rds_command_read(s->databases[d].program, &status, &error) == ERROR_OK &&
+            (promotion == NULL || is_same_database(&status, promotion))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool rds_command_find_wrong_step(const struct spec *spec, uint32_t service, struct error *ret) {
+    const struct spec_service *s = &spec->services[service];
+    uint32_t number = spec_find_runbook(s, s->before_switch);
+    if (number == NONE_INDEX || !is_watched(s, NULL)) {
+        return false;
+    }
+    const struct spec_runbook *runbook = &s->runbooks[number];
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        struct rds_command command = {.promotes = false};
+        enum error_code code = runbook->steps[i].kind == RUN_PROGRAM
+                                   ? rds_command_read(runbook->steps[i].text, &command, ret)
+                                   : ERROR_NOT_FOUND;
+        if (code == ERROR_OK && command.promotes && !is_watched(s, &command)) {
+            code = error_set(ret, ERROR_INVALID, "no `rds status` has the same options");
+        }
+        if (code == ERROR_INVALID) {
+            (void)error_prefix(ret, "step %u of %s", i + 1, runbook->name);
+            return true;
+        }
     }
     return false;
 }

@@ -408,7 +408,8 @@ size_t concern_line(const struct facts *facts, const struct concern *concern, ch
     bool has_end = strlen(end) + strlen(name) < size;
     size_t room = size - (has_end ? strlen(end) : 0);
     if (concern->page[0] != '\0') {
-        (void)snprintf(line, room, "%s", concern->page);
+        (void)snprintf(line, room, "%.*s", (int)concern_page_length(concern, room - 1),
+                       concern->page);
     } else if (alarm_judge(concern->alarm) == ALARM_BY_ONE) {
         (void)snprintf(line, room, "%s", concern->text); /* the pager adds the alarm's words */
     } else {

@@ -83,7 +83,9 @@ bool concern_database_roles(const struct facts *facts, uint32_t service, struct 
     for (uint32_t d = 0; d < spec->database_count && service_is_managed(s); d++) {
         struct database_view view;
         facts_view_database(facts, service, d, &view);
-        if (facts->policy == NULL || judge_roles(s, &view) != concern->alarm) {
+        bool is_expected =
+            concern->alarm == ALARM_NO_PRIMARY && databases_await_aws(facts, service);
+        if (facts->policy == NULL || judge_roles(s, &view) != concern->alarm || is_expected) {
             continue;
         }
         concern_advise(concern, ADVICE(status, s->name));

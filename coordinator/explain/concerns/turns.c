@@ -14,6 +14,7 @@
 #include "explain/checks.h"
 #include "explain/concern.h"
 #include "explain/course.h"
+#include "explain/databases.h"
 #include "explain/held_move.h"
 #include "explain/open_facts.h"
 #include "explain/past.h"
@@ -107,8 +108,9 @@ static bool move_waits(const struct facts *facts, uint32_t service, bool has_swi
         return false;
     }
     struct concern step_concern = {0};
+    bool is_on_time = stalled_ms < COURSE_STALLED_MS || databases_await_aws(facts, service);
     if (!course_is_held(&course) &&
-        (stalled_ms < COURSE_STALLED_MS || concern_step_waits(facts, service, &step_concern))) {
+        (is_on_time || concern_step_waits(facts, service, &step_concern))) {
         return false;
     }
     /* If the undo or redirection of the move is blocked by a gate or needs an approval, don't show
@@ -191,7 +193,10 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
     concern->news = ending.move->epoch;
     ending_say(&ending, concern->text);
     say_failed_run(facts, ending.move, concern->text);
+    uint64_t last_epoch = ending.move->epoch + (kind != ENDING_ENDED); /* with its replacement */
     if (course_judge(facts, service, &course)) {
+        /* The old failure would read as the cause of a later move that goes well. */
+        concern->hidden = s->execution.epoch > last_epoch && !s->execution.automatic;
         concern_say(concern->text, ". Epoch %" PRIu64 " is under way: ", s->execution.epoch);
         course_say(&course, concern->text);
     } else if (!s->half_moved) {
@@ -199,8 +204,6 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
          * half-moved service, Noctua could only guess where the DNS records point, and the concern
          * HALF MOVED already pages people about that. */
         bool has_ended = !execution_is_open(&s->execution);
-        uint64_t last_epoch =
-            ending.move->epoch + (kind != ENDING_ENDED); /* with its replacement */
         if (has_ended && s->execution.epoch > last_epoch) {
             concern_say(concern->text, ". Later, epoch %" PRIu64 " to %s has ended (%s)",
                         s->execution.epoch, region_name(state, s->execution.to),

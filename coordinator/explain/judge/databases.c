@@ -4,9 +4,12 @@
 #include <assert.h>
 
 #include "base/advice.h"
+#include "config/rds_command.h"
+#include "core/pending.h"
 #include "explain/group.h"
 
 #define WAY_BACK_RUNBOOK "region-is-back"
+#define AWS_PROMOTION_USUAL_MS 300000
 
 void facts_view_database(const struct facts *facts, uint32_t service, uint32_t database,
                          struct database_view *ret) {
@@ -128,6 +131,32 @@ bool databases_are_writable(const struct facts *facts, uint32_t service,
         }
     }
     return true;
+}
+
+bool databases_await_aws(const struct facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    const struct run *run = state_find_before_switch(state, service);
+    if (run == NULL || run->phase != RUN_OPEN || run->step >= run->step_count) {
+        return false;
+    }
+    const struct run_step *step = &run->steps[run->step];
+    struct rds_command command;
+    struct error error;
+    if (step->phase != RUN_STEP_STARTED || step->what.kind != RUN_PROGRAM ||
+        facts->wall_ms >= step->started_wall_ms + AWS_PROMOTION_USUAL_MS ||
+        rds_command_read(step->what.text, &command, &error) != ERROR_OK) {
+        return false;
+    }
+    /* While AWS refuses or throttles the request, every database stays a standby. */
+    for (uint32_t d = 0; d < state->spec.services[service].database_count; d++) {
+        struct database_view view;
+        facts_view_database(facts, service, d, &view);
+        enum database_role role = view.regions[state->services[service].execution.to].role;
+        if (role == DATABASE_CHANGING || role == DATABASE_PRIMARY) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool databases_may_lose(enum execution_kind kind, const struct gate_reading gates[GATE_COUNT],

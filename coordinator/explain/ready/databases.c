@@ -106,6 +106,14 @@ static void add_rds_doubt(struct ready *ready, uint32_t database) {
     }
 }
 
+static void add_wrong_rds_step(struct ready *ready) {
+    struct error error;
+    if (rds_command_find_wrong_step(&ready->facts->state->spec, ready->service, &error)) {
+        const char *why = ready->facts->for_http ? "a step is wrong" : text_clean(error.message);
+        ready_add(ready, "rds promote", json_string(why), "right arguments", READY_FAIL);
+    }
+}
+
 void ready_add_databases(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
     for (uint32_t d = 0; d < spec->database_count; d++) {
@@ -118,6 +126,7 @@ void ready_add_databases(struct ready *ready) {
         add_sharer(ready, d);
         add_rds_doubt(ready, d);
     }
+    add_wrong_rds_step(ready);
     if (spec->database_count > 0 && spec->policy.lease_ms == 0) {
         ready_warn(ready, "lease", "a lease",
                    "none, so a primary that is cut off takes writes that a failover loses");

@@ -51,6 +51,11 @@ void concern_end_sentence(struct concern *concern, const char *words, const char
     concern_offer(concern, purpose, concern->command);
 }
 
+size_t concern_page_length(const struct concern *concern, size_t room) {
+    /* A page that fills its buffer was cut when it was written. */
+    return find_cut(concern->page, room < CONCERN_TEXT_SIZE - 2 ? room : CONCERN_TEXT_SIZE - 2);
+}
+
 void concern_begin_page(struct concern *concern) {
     size_t length =
         concern->purpose != NULL ? concern->statement_length : strlen(concern->sentence);

@@ -86,6 +86,14 @@ def test_a_drill_there_and_back(tmp_path, world, receiver):
         assert not rds.allowed_loss()
 
 
+def test_a_drill_of_ordinary_length_wakes_nobody(tmp_path, world, receiver):
+    rds = Rds(switchover_s=70)
+    with shop(tmp_path, world, receiver, rds) as group:
+        switch_over(group, WEST)
+        wait_until_served(group, rds, WEST)
+        assert not [page for page in receiver.bodies("/hook") if page["urgency"] == "now"]
+
+
 def test_a_failover_while_homes_aws_hangs_and_the_way_back(tmp_path, world, receiver):
     rds = Rds(state_stays=True)
     with shop(tmp_path, world, receiver, rds) as group:
@@ -111,6 +119,16 @@ def test_a_refused_switchover_is_undone(tmp_path, world, receiver):
                                       for page in receiver.bodies("/hook")), 90, "a page gives AWS's reason")
         wait_until_served(group, rds, EAST)
         assert not started(rds) and not rds.allowed_loss()
+        rds.faults.clear()
+        switch_over(group, WEST)
+        assert "MOVE UNDONE" not in group.ctl("status", "nocturnal", check=False).stdout
+
+
+def test_ready_fails_for_a_typo_in_the_promotion(tmp_path, world, receiver):
+    with shop(tmp_path, world, receiver, Rds()) as group:
+        serve(group, extra=lines_for(GLOBAL).replace("promote --global-cluster orders", "promote --global-cluster x"))
+        said = group.ctl("ready", "nocturnal", check=False)
+        assert said.returncode == 3 and "no `rds status` has the same options" in " ".join(said.stdout.split())
 
 
 def test_a_reply_is_lost_while_the_leader_dies(tmp_path, world, receiver):

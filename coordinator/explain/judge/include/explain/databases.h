@@ -30,6 +30,10 @@ bool databases_advise_way_back(const struct facts *facts, uint32_t service,
 bool databases_are_writable(const struct facts *facts, uint32_t service,
                             char why[CONCERN_TEXT_SIZE]);
 
+/* Whether AWS is working on the promotion of the service's move, and hasn't taken longer than is
+ * usual. Such a move isn't stuck, although a minute passes without a primary. */
+bool databases_await_aws(const struct facts *facts, uint32_t service);
+
 /* Returns false unless a move with these gates may lose acknowledged writes of a watched database.
  * Otherwise *ret_ms is the longest span of such writes, or UINT64_MAX if that is unknown. */
 bool databases_may_lose(enum execution_kind kind, const struct gate_reading gates[GATE_COUNT],

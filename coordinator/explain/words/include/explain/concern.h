@@ -106,6 +106,8 @@ void concern_offer(struct concern *concern, const char *purpose, const char *com
 /* Appends `words` to concern->sentence. Then it appends ". PURPOSE: COMMAND" as concern_offer does,
  * where COMMAND is concern->command, which the caller must have set before. */
 void concern_end_sentence(struct concern *concern, const char *words, const char *purpose);
+/* Returns how much of concern->page to show within `room`, so that no sentence is cut. */
+size_t concern_page_length(const struct concern *concern, size_t room);
 /* Begins concern->page with the concern's sentence, without its command or its full stop. */
 void concern_begin_page(struct concern *concern);
 
