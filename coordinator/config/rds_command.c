@@ -226,7 +226,7 @@ static enum error_code check_promotion(const struct spec_runbook *runbook,
 bool rds_command_doubt(const struct spec *spec, uint32_t service, uint32_t database,
                        struct error *ret_doubt) {
     const struct spec_service *s = &spec->services[service];
-    struct rds_command status;
+    struct rds_command status = {.promotes = false};
     enum error_code code = rds_command_read(s->databases[database].program, &status, ret_doubt);
     if (code != ERROR_OK) {
         return code == ERROR_INVALID;
