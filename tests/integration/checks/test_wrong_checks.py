@@ -66,7 +66,7 @@ def test_a_person_who_may_not_apply_a_spec_cannot_make_a_node_send_requests(grou
 
 
 @pytest.mark.slow
-def test_a_region_whose_url_works_keeps_its_lease_until_the_url_fails_too(tmp_path, world, receiver):
+def test_a_region_whose_url_works_keeps_its_lease_until_dns_can_be_changed(tmp_path, world, receiver):
     """DNS can't be changed, so a cut-over would only stop the writers."""
     def blocked_page():
         return next((page["summary"] for page in reversed(receiver.bodies("/hook")) if page["alarm"] == "blocked"), "")
@@ -86,7 +86,7 @@ def test_a_region_whose_url_works_keeps_its_lease_until_the_url_fails_too(tmp_pa
         group.apply_spec(json.dumps({"version": 1, "regions": regions, "services": {"nocturnal": service}}))
         group.adopt()
         group.wait_for_health()
-        world.fault(kind="dead")
+        dead_api = world.fault(kind="dead")
         world.region(EAST, "refuse")
         noctua.wait_until(lambda: "only for a region that is fully ready" in blocked_page(), 60, "the page says why")
         assert f"move it now: noctuactl failover nocturnal --to {WEST}" in blocked_page()
@@ -94,4 +94,7 @@ def test_a_region_whose_url_works_keeps_its_lease_until_the_url_fails_too(tmp_pa
                           "the east has its lease")
         assert group.service()["epoch"] == 1
         site.percent[EAST] = 100
-        group.wait_for_active(WEST, 40)
+        noctua.wait_until(lambda: "Users seem to get no service" in blocked_page(), 40, "the URL fails too")
+        assert "while DNS can't be changed" in blocked_page() and group.service()["epoch"] == 1
+        world.remove_fault(dead_api)
+        group.wait_for_active(WEST, 60)
