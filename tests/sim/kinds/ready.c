@@ -100,6 +100,13 @@ static enum promise promise_despite(const struct sim *sim, const json_t *warning
     return PROMISE_ALL;
 }
 
+/* Nobody tries a standby in these worlds, so this warning is due in a good group too. It excuses
+ * nothing. */
+static bool is_untried_standby(const json_t *row) {
+    return text_equal(field(row, "what"), "try") && text_equal(field(row, "result"), "warning") &&
+           strstr(field(row, "value"), "is a cold standby, and hasn't been tried") != NULL;
+}
+
 static void ask_about(struct sim *sim, const struct facts *facts, uint32_t s, struct said *ret) {
     static struct move_preview preview;
     bool passes = false;
@@ -115,6 +122,9 @@ static void ask_about(struct sim *sim, const struct facts *facts, uint32_t s, st
     ret->promise = PROMISE_ALL;
     json_array_foreach(json_object_get(document, "rows"), i, row) {
         const char *result = field(row, "result");
+        if (is_untried_standby(row)) {
+            continue;
+        }
         enum ready_answer answer = text_equal(result, "pass")      ? ANSWER_PASSED
                                    : text_equal(result, "warning") ? ANSWER_WARNED
                                                                    : ANSWER_FAILED;
