@@ -14,8 +14,12 @@
 #include "program/query.h"
 
 #define TICK_MS 100
-/* Starting a program stops the loop for about a millisecond, so a tick starts only so many. */
-#define STARTS_PER_TICK_MAX 16
+/* Starting a program stops the loop: for about a millisecond, and on a busy machine until the new
+ * process has had its turn. So a tick spends only this long on starting a region's programs. */
+#define STARTING_MS 10
+/* Every running program gets as much of the processor as the node does. On a busy machine, only
+ * this many run for each region, or the node would miss its heartbeats. */
+#define RUNNING_IF_BUSY_MAX 4
 #define EXAMINE_EVERY_MS 30000 /* how often a program is asked for warnings */
 #define HURRIED_MS 500         /* the interval while a move waits for the readings */
 
@@ -47,8 +51,8 @@ struct database_watch {
     struct buffer secret_variables;
     struct watched *watched[SERVICE_MAX * DATABASE_MAX];
     uint32_t count;
-    uint32_t first;       /* where the next tick begins, so that every database gets its turn */
-    uint32_t start_count; /* in this tick */
+    /* Where a region's next tick begins, so that every database gets its turn. */
+    uint32_t first[REGION_MAX];
 };
 
 /* Returns the move's step `writable` if that is waiting for readings, or else NULL. */
@@ -138,7 +142,6 @@ static void begin_reading(struct database_watch *watch, struct watched *watched,
     *reader = (struct reader){.began_ms = watched->history.now_ms,
                               .began_index = state->applied_index,
                               .examines = examines};
-    watch->start_count++;
     if (watch->secret_variables.failed ||
         program_query_start(&request, state->spec.regions[region].name, &reader->query, &error) !=
             ERROR_OK) {
@@ -176,19 +179,41 @@ static bool is_due(const struct reader *reader, const struct step *waiting, uint
                                 now_ms >= reader->began_ms + HURRIED_MS));
 }
 
-static void read_database(struct database_watch *watch, struct watched *watched) {
+static bool has_room(const struct database_watch *watch, uint32_t region) {
+    uint32_t running = 0;
+    for (uint32_t i = 0; i < watch->count; i++) {
+        running += watch->watched[i]->readers[region].query != NULL;
+    }
+    return running < RUNNING_IF_BUSY_MAX || !program_query_machine_is_busy();
+}
+
+/* Each region has its own limits, so that the hanging programs of a dead region delay no other. */
+static void read_region(struct database_watch *watch, uint32_t region) {
     const struct state *state = poller_state(&watch->poller);
-    const struct spec_service *spec = &state->spec.services[watched->service];
-    const struct step *waiting = find_waiting_step(&state->services[watched->service]);
-    advance_history(watch, watched);
-    for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        const struct reader *reader = &watched->readers[r];
+    uint32_t first = watch->first[region];
+    uint64_t end_ms = poller_now_ms(&watch->poller) + STARTING_MS;
+    bool may_start = true, has_started = false;
+    for (uint32_t i = 0; i < watch->count; i++) {
+        uint32_t index = (first + i) % watch->count;
+        struct watched *watched = watch->watched[index];
+        const struct spec_service *spec = &state->spec.services[watched->service];
+        const struct reader *reader = &watched->readers[region];
+        const struct step *waiting = find_waiting_step(&state->services[watched->service]);
         if (reader->query != NULL) {
-            follow_reading(watch, watched, r, spec->databases[watched->database].timeout_ms);
-        } else if (watch->start_count < STARTS_PER_TICK_MAX &&
-                   spec_may_serve(&state->spec, watched->service, r) &&
-                   is_due(reader, waiting, watched->history.now_ms)) {
-            begin_reading(watch, watched, r);
+            follow_reading(watch, watched, region, spec->databases[watched->database].timeout_ms);
+            continue;
+        }
+        if (!may_start || !spec_may_serve(&state->spec, watched->service, region) ||
+            !is_due(reader, waiting, watched->history.now_ms)) {
+            continue;
+        }
+        bool has_time = !has_started || poller_now_ms(&watch->poller) < end_ms;
+        may_start = has_time && has_room(watch, region);
+        if (may_start) {
+            begin_reading(watch, watched, region);
+            has_started = true;
+        } else {
+            watch->first[region] = index;
         }
     }
 }
@@ -196,12 +221,11 @@ static void read_database(struct database_watch *watch, struct watched *watched)
 static void read_databases(struct poller *poller) {
     struct database_watch *watch = (struct database_watch *)poller;
     poller_follow_spec(poller);
-    uint32_t first = watch->first;
-    watch->start_count = 0;
     for (uint32_t i = 0; i < watch->count; i++) {
-        uint32_t index = (first + i) % watch->count;
-        watch->first = watch->start_count < STARTS_PER_TICK_MAX ? index : watch->first;
-        read_database(watch, watch->watched[index]);
+        advance_history(watch, watch->watched[i]);
+    }
+    for (uint32_t r = 0; r < poller_state(poller)->spec.region_count; r++) {
+        read_region(watch, r);
     }
     if (watch->count > 0) {
         poller_continue_in(poller, TICK_MS);

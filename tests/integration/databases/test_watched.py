@@ -1,6 +1,8 @@
 """Watched databases whose programs misbehave, and the manual's program for plain PostgreSQL."""
 
+import itertools
 import json
+import os
 import re
 import subprocess
 import time
@@ -95,6 +97,34 @@ def test_a_bad_program_makes_the_role_unknown_and_delays_nothing_else(group, wor
     for pid in (group.directory / "pids").read_text().split() if "pids" in script else []:
         noctua.wait_until(lambda: subprocess.run(["pgrep", "-g", pid], capture_output=True, check=False).returncode,
                           20, "the hung program and its child are gone")
+
+
+@pytest.mark.slow
+def test_readings_that_overload_the_machine_take_turns(tmp_path):
+    """The node has one core. Its programs for the standby would need more, and those for home hang."""
+    service = """  s%d:
+    home: us-east-1
+    checks: {api: {url: "tcp://127.0.0.1:1", interval: 60s}}
+    databases: {ledger: {program: db.sh, interval: 1s, timeout: 1m}}
+    before_switch: prepare
+    runbooks: {prepare: [{run: db.sh promote}]}
+"""
+    group = noctua.Group(tmp_path / "group", None, regions=[EAST]).make()
+    install_program(group)
+    group.nodes["n1"].wrapper = ("taskset", "--cpu-list", str(min(os.sched_getaffinity(0))))
+    write_scripts(group, east="sleep 60", read="", west=f"""echo + >> running
+        i=0; while [ $i -lt 50000 ]; do i=$((i + 1)); done
+        echo - >> running; echo $NOCTUA_SERVICE >> read; {STANDBY}""")
+    try:
+        group.start().wait_for_level()
+        group.apply_spec(f"version: 1\nregions: {{{EAST}: {{}}, {WEST}: {{}}}}\nservices:\n"
+                         + "".join(service % i for i in range(64)))
+        noctua.wait_until(lambda: len(set((group.directory / "read").read_text().split())) == 64, 50,
+                          "every standby was read, before any program for home has ended")
+    finally:
+        assert not group.end()
+    signs = (group.directory / "running").read_text().split()
+    assert max(itertools.accumulate(1 if sign == "+" else -1 for sign in signs)) <= 12
 
 
 @pytest.mark.slow

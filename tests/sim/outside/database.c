@@ -255,6 +255,10 @@ static void print_status(const struct sim *sim, uint32_t s, uint32_t r, char *te
     (void)text_append(text, size, "]%s}", restarts ? ", \"obstacle\": \"it restarts\"" : "");
 }
 
+bool program_query_machine_is_busy(void) {
+    return false;
+}
+
 enum error_code program_query_start(const struct program_request *request, const char *argument,
                                     struct program_query **ret, struct error *error) {
     struct sim_node *node = sim_current();

@@ -11,6 +11,8 @@
 
 struct program_query;
 
+/* Returns whether many more threads want to run than this process has processors. */
+bool program_query_machine_is_busy(void);
 /* Starts the request's command, with one more argument. The request's `data` and `timeout_ms`
  * aren't used: the caller destroys a query that takes too long. */
 enum error_code program_query_start(const struct program_request *request, const char *argument,
