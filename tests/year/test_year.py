@@ -11,7 +11,7 @@ import released
 import whole_shop
 from processes import wait_until
 from score import Score
-from whole_shop import EAST
+from whole_shop import EAST, WEST
 
 # The goals that an event is known to miss, in some runs or in all.
 KNOWN_MISSES = {}
@@ -130,6 +130,10 @@ def test_routine_work(open_shop):
                 node.program = noctua.NOCTUAD
                 node.start()
             shop.group.wait_for_level()
+        with score.event("try of the standby", is_planned=True, ends_in=shop.east):
+            succeeds(shop, "capacity shop --try --wait")
+        assert [entry["after"] for entry in shop.world.ledger()
+                if entry["kind"] == "scale" and entry["region"] == WEST][-2:] == [4, 2], "raised, and lowered again"
         with score.event("rolling deployment", is_planned=True):
             for region in (shop.west, shop.east):
                 region.deploy(pause_s=NGINX_RETRY_S)

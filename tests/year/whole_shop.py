@@ -156,7 +156,7 @@ alarm: {{pagerduty: "file:pagerduty", pagerduty_url: {self.pager.url}/v2/enqueue
     def type(self, command, timeout=180):
         """A person types the command. Nobody is there to answer its question, so `--yes` does that."""
         began, words = time.time(), shlex.split(command)
-        asks = words[0] in ("switchover", "run") or "--standby" in words
+        asks = words[0] in ("switchover", "run") or "--standby" in words or "--try" in words
         done = self.group.ctl(*words, *["--yes"] * asks, check=False, timeout=timeout)
         self.typed.append((began, done.returncode == 0))
         print(f"{time.strftime('%T')} $ noctuactl {command}\n{done.stdout}{done.stderr}")

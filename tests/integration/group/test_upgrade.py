@@ -219,13 +219,19 @@ def release(request):
     return request.param
 
 
-@pytest.fixture
-def released_group(release, tmp_path, world, monkeypatch):
-    """Of that release, from its first byte on; its snapshots come soon."""
+@contextlib.contextmanager
+def running_release(release, directory, world, **config):
+    """A group of that release, from its first byte on; its snapshots come soon."""
     with contextlib.ExitStack() as stack:
-        with monkeypatch.context() as patch:
+        with pytest.MonkeyPatch.context() as patch:
             patch.setattr(noctua, "NOCTUAD", released.noctuad(release))
-            group = stack.enter_context(running_group(tmp_path / "group", world, threshold=64))
+            group = stack.enter_context(running_group(directory, world, threshold=64, **config))
+        yield group
+
+
+@pytest.fixture
+def released_group(release, tmp_path, world):
+    with running_release(release, tmp_path / "group", world) as group:
         yield group
 
 
@@ -329,7 +335,7 @@ RUNBOOKS = """    runbooks:
 
 
 @pytest.mark.slow
-def test_runs_and_schedules_outlast_an_upgrade(tmp_path, world, monkeypatch):
+def test_runs_and_schedules_outlast_an_upgrade(tmp_path, world):
     """The last release starts a program, asks a person and makes one minute's backup. This version
     ends both runs and makes the next minute's backup. The service moves under both."""
     def backups():
@@ -346,10 +352,8 @@ def test_runs_and_schedules_outlast_an_upgrade(tmp_path, world, monkeypatch):
         return next(r["phase"] for r in group.ask("runs")["runs"] if r["runbook"] == runbook)
 
     with contextlib.ExitStack() as stack:
-        with monkeypatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad())
-            group = stack.enter_context(running_group(tmp_path / "group", world, threshold=64,
-                                                      more=f"programs: {tmp_path}/group/programs"))
+        group = stack.enter_context(running_release(released.LAST, tmp_path / "group", world,
+                                                    more=f"programs: {tmp_path}/group/programs"))
         go_on = tmp_path / "go-on"
         stack.callback(go_on.touch)
         began = install(group, f'[ "$1" != restore ] || until [ -e {go_on} ]; do sleep 0.2; done')
