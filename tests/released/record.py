@@ -23,10 +23,12 @@ from conftest import running_world  # noqa: E402
 from test_damage import flip  # noqa: E402
 from test_damaged_state import snapshots  # noqa: E402
 from test_early_raise import APP, SPEC as EARLY_RAISE  # noqa: E402
+from test_members import join, newcomer  # noqa: E402
 from test_mongo_forced import forced, lose_the_majority, readmit, survivors  # noqa: E402
 from test_mongo_move import EAST, FIVE, WEST, knows_all, section  # noqa: E402
 from test_people import begin_and_hold, clear  # noqa: E402
 from test_targets import RECORDS, record_sets  # noqa: E402
+from test_tries import CAPACITY, run_try  # noqa: E402
 from test_watched import PRIMARY, PROGRAM, SPEC as WATCHED, STANDBY, wait_for_row, write_scripts  # noqa: E402
 
 VERSION = re.search(r"^  version: '(.*)'", (ROOT / "meson.build").read_text(), re.M)[1]
@@ -144,9 +146,42 @@ def people(group, world):
     group.ctl("adopt", "nocturnal", "--yes", "--wait", "30", "--reason", "back")
 
 
+def tried(group, replica_set, world):
+    """A try fails, and the next one passes."""
+    standby = WEST if group.service()["active"] == EAST else EAST
+    group.apply_spec(spec(group, replica_set, cooldown="1s").replace("  declared:\n", CAPACITY + "  declared:\n"))
+    noctua.wait_until(lambda: group.ctl("capacity", "nocturnal", "--standby", "--yes", "--wait", "30",
+                                        check=False).returncode == 0, 60, "the standby is lowered")
+    world.region(f"{standby}/http", "status:503")
+    noctua.wait_until(lambda: group.votes(standby).get("verdict") == "down", 30, "the standby is seen down")
+    assert run_try(group, "--wait")[0] != 0
+    world.region(f"{standby}/http", "up")
+    assert run_try(group, "--wait")[0] == 0
+
+
+def quorum_lost(group, replica_set):
+    """The lease runs out meanwhile, which counts as an outage."""
+    text = spec(group, replica_set, cooldown="1s")
+    group.apply_spec(text.replace("      confirm:", "      lease: 2s\n      confirm:"))
+    for name in ("n2", "n3"):
+        group.nodes[name].kill()
+    time.sleep(15)
+    group.revive()
+    noctua.wait_until(lambda: "quorum" in group.ctl("report", check=False).stdout, 60, "the outage is recorded")
+
+
+def removed(group):
+    node = newcomer(group)
+    node.write_config(threshold=1000000)
+    join(group, node)
+    group.ctl("nodes", "remove", node.name)
+    noctua.wait_until(lambda: group.ask("nodes")["quorum"]["total"] == 3, 30, "the node is out")
+    group.nodes.pop(node.name).terminate()
+
+
 def runbooks(group, replica_set):
-    """One run ends, and one still waits for a person."""
-    steps = "    runbooks:\n      careful:\n        - approve: Has the team been told?\n        - wait: 1s\n"
+    """One run ends, and one still waits for a person. The capacity keeps the tries' result in the state."""
+    steps = CAPACITY + "    runbooks:\n      careful:\n        - approve: Has the team been told?\n        - wait: 1s\n"
     group.apply_spec(spec(group, replica_set, cooldown="1s").replace("  declared:\n", steps + "  declared:\n"))
     asked = len(group.events("run-asks"))
     group.ctl("run", "nocturnal", "careful", "--yes", "--reason", "INC-3")
@@ -342,6 +377,9 @@ def test_record(tmp_path):
             undone(group, replica_set, world)
             watched(group, replica_set, world)
             missed(group, replica_set)
+            quorum_lost(group, replica_set)
+            removed(group)
+            tried(group, replica_set, world)
             runbooks(group, replica_set)
             refused(group)
             leaders(group, world)
