@@ -58,8 +58,8 @@ static const struct row rows[] = {
     ROW("DOWN",                SERVICE,  NOW,  DOWN,              down,              NULL,
         "The active region looks down, and no move is coming: votes or the quorum are "
         "missing, the region is in maintenance, or another operation is open. The alarm "
-        "fires after 30 s. It also fires if a move is overdue: after 55 s, or 5 s after a "
-        "longer `confirm`.", NULL),
+        "fires after 30 s. It also fires if an expected move is overdue by at least 5 s, "
+        "and the outage has lasted 55 s.", NULL),
     ROW("WAITS FOR APPROVAL",  SERVICE,  NOW,  APPROVAL_WANTED,   approval,          NULL,
         "Mode `advise` asks you to approve a failover.", NULL),
     ROW("BLOCKED",             SERVICE,  NOW,  BLOCKED,           turn_blocked,      NULL,
@@ -182,7 +182,7 @@ static const struct row rows[] = {
     ROW("left raised",         SERVICE,  SOON, LEFT_RAISED,       left_raised,       "has a standby that a try has left raised",
         "A standby hasn't been lowered an hour after its try.", NULL),
     ROW("apart",               SERVICE,  SOON, NONE,              apart,             "is in another region than its primary",
-        "The service that steers its replica set has [moved without it](../topics/mongodb-managed.md#several-services-one-set).",
+        "This service [shares a replica set](../topics/mongodb-managed.md#several-services-one-set), and another service has moved the set's primary away.",
         "{switchover}"),
     ROW("misconfigured",       NODE,     SOON, NONE,              misconfigured,     NULL,
         "A node disagrees with the group.",
