@@ -110,7 +110,8 @@ def test_an_approved_move_beside_an_arbiter(bare_group, tmp_path, world, version
         planned = once_gates_pass(group, "plan", *words)
         assert planned.returncode == 0, planned
         plan = planned.stdout
-        assert "-> w:1" in plan and f"new writes are lost if {west.host} fails" in plan, plan
+        assert "nocturnal.noctua w:1" in " ".join(plan.split()), plan
+        assert f"new writes are lost if {west.host} fails" in plan, plan
         once_gates_pass(group, "failover", *words, "--reason", "test", "--yes", "--wait", "1")
         noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[WEST]], 60, "users go west")
         # The set takes new priorities only with majority writes.
