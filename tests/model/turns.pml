@@ -165,7 +165,7 @@ inline break_off(by_person) {
     :: IS_OPEN ->
         promoted_away = promoted_away || (HAS_PROMOTED && to != active_region && RULE(PROMOTION_IS_REMEMBERED));
         half_moved = half_moved || HAS_PROMOTED || has_switched;
-        if :: HAS(FRUITLESS) && has_cut_over && !by_person && to != users && fruitless < 2 -> fruitless++ :: else fi;
+        if :: HAS(FRUITLESS) && has_cut_over && !by_person && kind != SWITCHOVER && to != users && fruitless < 2 -> fruitless++ :: else fi;
         if :: !RULE(DEBTS) && request != NOWHERE -> stale_request = request; request = NOWHERE :: else fi;
         close()
     :: else

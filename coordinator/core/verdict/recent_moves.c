@@ -72,8 +72,11 @@ void bounds_note_end(struct state *state, uint32_t service) {
         execution->to != move_users_region(s) && execution->begun_index != 0) {
         s->last_move_end_ms = committed_time_nonzero(state);
     }
+    /* The bound is on Noctua's own attempts. A failed drill must not delay a real failover. */
+    bool is_drill =
+        execution->kind == EXECUTION_SWITCHOVER && state_has(state, FEATURE_UNCOUNTED_DRILLS);
     if (execution->is_ruled && has_disturbed_users(state, service) && !is_persons_choice &&
-        execution->to != move_users_region(s)) {
+        !is_drill && execution->to != move_users_region(s)) {
         s->fruitless_ms[1] = s->fruitless_ms[0];
         s->fruitless_ms[0] = committed_time_nonzero(state);
     }

@@ -269,7 +269,10 @@ static void note_cut_over(struct judged_pace *pace, const struct state *state, u
         !execution->withdrawn && !execution_is_open(execution)) {
         pace->cooled_ms = now_ms(state);
     }
+    bool is_drill =
+        execution->kind == EXECUTION_SWITCHOVER && state_has(state, FEATURE_UNCOUNTED_DRILLS);
     pace->may_be_fruitless =
+        !is_drill &&
         !only_awaits_lease(state, execution, state->spec.services[s].policy.lease_ms) &&
         execution->to != users && !has_succeeded && (!execution->cancelled || execution->withdrawn);
     if (pace->may_be_fruitless && !execution_is_open(execution)) {

@@ -219,6 +219,25 @@ TEST(test_a_redirection_that_keeps_the_lease_away_for_long_is_fruitless, PLAY) {
     assert_int_not_equal(group_service(group)->fruitless_ms[1], 0);
 }
 
+TEST(test_drills_that_were_undone_delay_no_failover, PLAY) {
+    for (uint32_t level = 5; level <= 6; level++) {
+        struct group *group = play_open(0);
+        group->state->feature_level = group->supports = level;
+        for (int drill = 0; drill < FRUITLESS_MAX; drill++) {
+            play_order(group, EXECUTION_SWITCHOVER, WEST);
+            assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
+            let_lease_run_out(group);
+            play_kill(group, WEST);
+            assert_int_equal(play_turn(group, EAST), CORE_OK);
+            group_carry_out(group);
+            play_revive(group, WEST);
+        }
+        play_vote(group, EAST, OPINION_DOWN);
+        assert_int_equal(bounds_were_fruitless(group->state, 0), level == 5);
+        assert_int_equal(play_lead(group, 3 * CONFIRM_S), level == 6);
+    }
+}
+
 TEST(test_a_preparation_and_a_persons_cancel_are_not_fruitless, PLAY) {
     struct group *group = play_open(WITH_COPIES);
     play_failover(group);
