@@ -29,6 +29,16 @@ static bool lacks_lease(const struct facts *facts, uint32_t service, uint32_t re
            lease_region(facts->state, service) != region;
 }
 
+static bool has_lost_primary(const struct service *s, uint32_t region) {
+    for (uint32_t i = 0; s->execution.to != region && i < s->execution.step_count; i++) {
+        const struct step *step = &s->execution.steps[i];
+        if (step->phase == STEP_DONE && step_kinds[step->kind].may_promote) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether a move has begun to take the lease, the database or the users from their region, and
  * hasn't put them together again. */
 static bool is_in_cut_over(const struct state *state, uint32_t service) {
@@ -85,7 +95,7 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
         return USERS_SEEM_UNSERVED;
     }
     if (lacks_lease(facts, service, region)) {
-        return USERS_CANNOT_WRITE;
+        return has_lost_primary(s, region) ? USERS_CANNOT_WRITE : USERS_LACK_LEASE;
     }
     if (!is_down && errors_are_seen(state, service, region)) {
         return USERS_SOME_FAIL;
@@ -104,10 +114,14 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
 
 void users_say(const struct facts *facts, uint32_t only, const uint64_t *alarms, char *text,
                size_t size) {
-    static const char *const predicates[] = {
-        [USERS_SERVED] = "are served",        [USERS_SEEM_SERVED] = "seem to be served",
-        [USERS_MAY_FAIL] = "may be affected", [USERS_SOME_FAIL] = "get errors",
-        [USERS_CANNOT_WRITE] = "can't write", [USERS_SEEM_UNSERVED] = "seem to get no service"};
+    static const char *const predicates[] = {[USERS_SERVED] = "are served",
+                                             [USERS_SEEM_SERVED] = "seem to be served",
+                                             [USERS_MAY_FAIL] = "may be affected",
+                                             [USERS_SOME_FAIL] = "get errors",
+                                             [USERS_LACK_LEASE] =
+                                                 "may be unable to write, and workers are stopped",
+                                             [USERS_CANNOT_WRITE] = "can't write",
+                                             [USERS_SEEM_UNSERVED] = "seem to get no service"};
     const struct state *state = facts->state;
     enum users_get worst = USERS_SERVED;
     uint32_t first = NONE_INDEX, count = 0, total = 0;

@@ -35,7 +35,8 @@ static struct span look_back(const struct score *score) {
 void score_judge_claim(const struct score *score, const char *page) {
     const struct span span = look_back(score);
     bool says_served = strstr(page, "Users are served") != NULL;
-    bool says_harmed = strstr(page, "Users can't write") != NULL;
+    bool says_harmed = strstr(page, "Users can't write") != NULL ||
+                       strstr(page, "Users may be unable to write") != NULL;
     bool guesses_served = strstr(page, "Users seem to be served") != NULL;
     bool guesses_harmed = strstr(page, "Users seem to get no service") != NULL;
     bool heeds_guesses = !span.has_checks_misled;

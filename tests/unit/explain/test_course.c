@@ -11,6 +11,7 @@
 #include "explain/concerns.h"
 #include "explain/course.h"
 #include "explain/ending.h"
+#include "explain/users.h"
 #include "move_scene.h"
 
 static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
@@ -114,11 +115,22 @@ TEST(test_a_pause_inside_the_runbook, SHOWN) {
     tell_of_program(RUN_STEP_DONE);
     stalled_ms = COURSE_STALLED_MS;
     expect_status("SWITCH WAITS",
-                  "Users can't write. The move of nocturnal to us-west-2 waits: alice paused "
+                  "Users may be unable to write, and workers are stopped. The move of nocturnal to "
+                  "us-west-2 waits: alice paused "
                   "moves. Users are in "
                   "us-east-1, which is up; no region has the lease; before_switch may have made "
                   "us-west-2 writable. After the pause, runbook prepare goes on with step 2 of 2. "
                   "To go on: noctuactl resume nocturnal");
+}
+
+TEST(test_a_pause_after_the_promotion_stops_all_writes, SHOWN) {
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    finish_runbook();
+    assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    struct facts facts;
+    look(&facts, LEADER_PLACE);
+    assert_int_equal(users_judge(&facts, 0, 0), USERS_CANNOT_WRITE);
 }
 
 /* --- a destination in trouble --- */
@@ -130,7 +142,8 @@ TEST(test_at_level_4_a_switchover_waits_and_is_ended, SHOWN) {
     pass(west_down, 5);
     expect_alarms(HELP);
     expect_status("SWITCH WAITS",
-                  "Users can't write. The move of nocturnal to us-west-2 waits: us-west-2 is down. "
+                  "Users may be unable to write, and workers are stopped. The move of nocturnal to "
+                  "us-west-2 waits: us-west-2 is down. "
                   "Users are in us-east-1, "
                   "which is up; no region has the lease. The move goes on when us-west-2 is up. "
                   "The choices: noctuactl explain nocturnal");
@@ -237,7 +250,8 @@ TEST(test_an_undo_asks_nobody_to_mend_the_service, SHOWN) {
     expect_alarms(TURNED);
     expect_status(
         "MOVE UNDONE",
-        "Users can't write. nocturnal: us-west-2 was down, so Noctua began epoch 3 to undo the "
+        "Users may be unable to write, and workers are stopped. nocturnal: us-west-2 was down, so "
+        "Noctua began epoch 3 to undo the "
         "switchover, back to "
         "us-east-1. Epoch 3 is under way: a stopped program of runbook prepare may still run on "
         "n3. Users are in us-east-1, which is up; no region has the lease; its store may be "
@@ -262,7 +276,8 @@ TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
     pass(west_down, 155);
     expect_alarms(HELP | ALARM_BIT(ALARM_APPROVAL_WANTED));
     expect_status("WAITS FOR APPROVAL",
-                  "Users can't write. The move of nocturnal to us-west-2 waits: us-west-2 is down. "
+                  "Users may be unable to write, and workers are stopped. The move of nocturnal to "
+                  "us-west-2 waits: us-west-2 is down. "
                   "Users are in "
                   "us-east-1, which is up; no region has the lease; before_switch may have made "
                   "us-west-2 writable. Noctua undoes the move, back to us-east-1, when you "
@@ -274,7 +289,8 @@ TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
     expect_alarms(HELP | ALARM_BIT(ALARM_BLOCKED));
     expect_status(
         "BLOCKED",
-        "Users can't write. The move of nocturnal to us-west-2 waits: us-west-2 is down, and alice "
+        "Users may be unable to write, and workers are stopped. The move of nocturnal to us-west-2 "
+        "waits: us-west-2 is down, and alice "
         "vetoed moves. "
         "Users are in us-east-1, which is up; no region has the lease; before_switch may have made "
         "us-west-2 writable. Noctua undoes the move, back to us-east-1, as soon as nothing blocks "
@@ -340,11 +356,10 @@ TEST(test_at_level_4_records_wait_and_give_way, SHOWN) {
     begin_switchover(STEP_DNS);
     pass(west_down, 8);
     expect_alarms(HELP);
-    expect_status(
-        "SUSPECT",
-        "Users can't write. us-west-2 is down, and users are still in us-east-1. nocturnal "
-        "moves to us-east-1 in 23s, and serves all users in about 91s. "
-        "To stop it: noctuactl veto nocturnal --for 30m --reason \"...\"");
+    expect_status("SUSPECT", "Users may be unable to write, and workers are stopped. us-west-2 is "
+                             "down, and users are still in us-east-1. nocturnal "
+                             "moves to us-east-1 in 23s, and serves all users in about 91s. "
+                             "To stop it: noctuactl veto nocturnal --for 30m --reason \"...\"");
     expect_text("concerns.1.word", "RECORDS WAIT");
     expect_text("concerns.1.text",
                 "the move to us-west-2 waits: us-west-2 is down. Users are in us-east-1, which is "

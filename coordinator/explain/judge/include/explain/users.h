@@ -12,7 +12,8 @@ enum users_get {
     USERS_UNKNOWN,      /* this node can't tell */
     USERS_MAY_FAIL,     /* something is wrong that the checks don't measure */
     USERS_SOME_FAIL,    /* many probes fail */
-    USERS_CANNOT_WRITE, /* their region lacks the lease or the primary */
+    USERS_LACK_LEASE,   /* their region has no lease, which perhaps only workers need */
+    USERS_CANNOT_WRITE, /* their region has neither the lease nor the primary */
     USERS_SEEM_UNSERVED /* its checks fail, which may also be the checks' fault */
 };
 
