@@ -113,6 +113,15 @@ json_t *answer_take_document(struct answer answer, int *ret_status) {
     return document;
 }
 
+/* Each warning begins a line, because the text before it may end with a command to copy. */
+static void print_message(FILE *out, const char *head, const char *message) {
+    for (const char *end; (end = strstr(message, " warning: ")) != NULL; message = end + 1) {
+        prose_print(out, "%s%.*s", head, (int)(end - message), message);
+        head = "";
+    }
+    prose_print(out, "%s%s", head, message);
+}
+
 void answer_show(const struct options *options, const struct answer *answer, view_function view) {
     json_t *document = json_incref(answer->document);
     bool failed = answer->status != EXIT_DONE;
@@ -127,8 +136,8 @@ void answer_show(const struct options *options, const struct answer *answer, vie
     json_decref(document);
     if (answer->message[0] != '\0') {
         (void)fflush(stdout);
-        prose_print(failed ? stderr : output_for_words(options), "%s%s",
-                    failed ? "noctuactl: " : "", answer->message);
+        print_message(failed ? stderr : output_for_words(options), failed ? "noctuactl: " : "",
+                      answer->message);
     }
 }
 

@@ -97,7 +97,7 @@ def test_a_run_says_that_its_program_ended_with_the_container(moved, tmp_path):
     says("nodes 3/3", "noctuactl status")
     says(f'"feature_level": {noctua.FEATURE_LEVEL}', "noctuactl version -o json")
     says("noctua-hold ", "run --rm noctua sh -c 'cp /usr/bin/noctua-hold /tmp && /tmp/noctua-hold --version'")
-    says("no AWS credentials", "run --rm --network none -e AWS_EC2_METADATA_DISABLED=true noctua sh -c "
+    says("no AWS credentials", "podman run --rm --network none -e AWS_EC2_METADATA_DISABLED=true noctua sh -c "
          "'/etc/noctua/programs/rds status --global-cluster orders us-east-1 2>&1; true'")
     shell("noctuactl spec apply service.yaml; noctuactl run shop hold --yes")
     number = json.loads(shell("noctuactl runs -o json"))["runs"][0]["number"]

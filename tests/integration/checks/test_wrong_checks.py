@@ -39,6 +39,12 @@ def test_spec_apply_warns_of_a_new_check_that_fails(group):
     assert "fails" not in apply(group, good)
 
 
+def test_the_warning_has_a_line_of_its_own(group, tmp_path):
+    """The line before it may end with a command, which people copy."""
+    (tmp_path / "spec.yaml").write_text(group.spec_text(mode="observe").replace("expect: 200", "expect: 205"))
+    assert f"\nwarning: {WARNING}" in group.ctl("spec", "apply", tmp_path / "spec.yaml").stdout
+
+
 def test_only_the_active_region_is_tried(group):
     closed = f"http://127.0.0.1:{noctua.free_ports(1)[0]}/"
     assert "fails" not in apply(group, group.spec_text(urls={WEST: closed}), "--dry-run")

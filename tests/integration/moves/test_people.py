@@ -114,6 +114,23 @@ def test_veto_after_the_end_holds_the_next_move(group, world):
 
 
 @pytest.mark.slow
+def test_a_maintenance_says_that_it_holds_a_failover(group, world):
+    """The command for a dead region, typed before the service has left it."""
+    epoch, active, to = standing(group)
+    group.apply_spec(confirm="1m")
+    group.wait_for_health()
+    world.region(active, "refuse")
+    noctua.wait_until(lambda: group.service()["state"] == "confirming", 20, "the window runs")
+    said = group.ctl("maintenance", active, "--for", "12h", "--reason", "AWS outage").stdout
+    assert f"{active} seems to be down, and nocturnal won't fail over" in said, said
+    assert "won't fail over" not in group.ctl("maintenance", to, "--reason", "cables").stdout
+    group.ctl("unmaintenance", to)
+    group.ctl(*said.rpartition("noctuactl")[2].split())
+    group.apply_spec()
+    assert group.wait_for_end(epoch=epoch + 1)["to"] == to
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("kind", ["veto", "pause"])
 def test_held_while_it_confirms(group, world, kind):
     """In the window: nothing begins, and nothing of the window is lost."""
