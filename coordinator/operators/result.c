@@ -199,16 +199,17 @@ static void say_released_moves(const struct facts *facts, uint32_t only, struct 
 
 /* The manual recommends a maintenance for a dead region. If it comes before the failover, it holds
  * the failover back. */
-static void say_held_failover(const struct state *state, const struct override *maintenance,
+static void say_held_failover(const struct facts *facts, const struct override *maintenance,
                               struct answer *answer) {
+    const struct state *state = facts->state;
     for (uint32_t i = 0; i < state->spec.service_count; i++) {
         const struct service *s = &state->services[i];
-        bool is_meant =
-            maintenance->service[0] == '\0' || text_equal(maintenance->service, s->name);
-        bool would_leave = s->suspect.open && !execution_is_moving(&s->execution) &&
-                           state->spec.services[i].mode != MODE_OBSERVE;
-        if (is_meant && would_leave &&
-            text_equal(maintenance->region, region_name(state, s->active))) {
+        bool is_held =
+            service_is_managed(s) && state->spec.services[i].mode != MODE_OBSERVE &&
+            (maintenance->service[0] == '\0' || text_equal(maintenance->service, s->name)) &&
+            text_equal(maintenance->region, region_name(state, s->active));
+        if (is_held && !execution_is_moving(&s->execution) &&
+            outage_looks_down(facts, i, s->active)) {
             char command[ADVICE_SIZE];
             (void)TEXT_APPEND(answer->message,
                               " %s seems to be down, and %s won't fail over while this maintenance "
@@ -266,7 +267,7 @@ static void say_override(const struct facts *facts, const Noctua__OverrideReques
     }
     say_still_down(facts, service, answer);
     if (held->kind == OVERRIDE_MAINTENANCE) {
-        say_held_failover(facts->state, held, answer);
+        say_held_failover(facts, held, answer);
     }
 }
 
