@@ -6,10 +6,8 @@
 #define CLOCK_START_MS UINT64_C(1577836800000) /* 2020-01-01 */
 /* No jump leads to a small epoch above this one, which leaves room for moves below 2^31. */
 #define SMALL_JUMP_MAX UINT64_C(2000000000)
-/* A successor may go on moving the service until somebody stops it. The margin leaves room for
- * those moves, and the spread keeps apart two groups that give the service up at the same time.
- * Together they put the epoch at most two minutes ahead of the clock. */
-#define GIVE_UP_MARGIN 60
+/* The spread keeps apart two groups that give a service up at the same time. Together with
+ * EPOCH_RIVAL_MARGIN, it puts the epoch at most two minutes ahead of the clock. */
 #define GIVE_UP_SPREAD 60
 
 bool epoch_is_large(uint64_t epoch) {
@@ -56,7 +54,7 @@ uint64_t epoch_after_giving_up(uint64_t seen, uint64_t successor, uint64_t group
                                uint64_t wall_ms) {
     /* An incarnation is a time too: that at which the successor was made, by its own clock. */
     uint64_t now = clock_epoch(larger(successor, within_jump(wall_ms))) + 1;
-    uint64_t small = larger(seen, now) + GIVE_UP_MARGIN + group % GIVE_UP_SPREAD;
+    uint64_t small = larger(seen, now) + EPOCH_RIVAL_MARGIN + group % GIVE_UP_SPREAD;
     if (small <= SMALL_JUMP_MAX) {
         return small;
     }
@@ -68,6 +66,6 @@ uint64_t epoch_to_incarnation(uint64_t epoch, uint64_t group) {
         return epoch;
     }
     /* The incarnation should be close to the clock, so that a later recovery exceeds it. */
-    uint64_t seconds = epoch > GIVE_UP_MARGIN ? epoch - GIVE_UP_MARGIN : 0;
+    uint64_t seconds = epoch > EPOCH_RIVAL_MARGIN ? epoch - EPOCH_RIVAL_MARGIN : 0;
     return CLOCK_START_MS + seconds * 1000 + group % INCARNATION_SPREAD;
 }

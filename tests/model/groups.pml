@@ -8,7 +8,7 @@
 #define GROUPS 3
 #define LEASE 2
 #define EVERY 1 /* inspect.every */
-#define GAP 3   /* GIVE_UP_MARGIN: more than the moves that a fence can miss */
+#define GAP 3   /* EPOCH_RIVAL_MARGIN: more than the moves that a fence can miss */
 
 #define CLAIM(name, holds) assert((holds) || !name)
 bool one_holder_in_time = true;     /* invariant 2, from EVERY + LEASE after a new incarnation's fence */

@@ -13,6 +13,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
+#include "core/epoch.h"
 #include "core/adoption.h"
 #include "core/errors.h"
 #include "core/move.h"
@@ -166,6 +167,12 @@ static void begin_preview(const struct facts *facts, uint32_t service, uint32_t 
 static void adopt_above_fences(const struct facts *facts, struct move_preview *preview) {
     struct policy_input own_input;
     uint64_t newest = facts_policy_input(facts, &own_input)->fence_epochs[preview->service];
+    const struct service *s = &facts->state->services[preview->service];
+    /* A service that was given up has its margin already. */
+    bool follows_recovery = service_awaits_adoption(s) && !service_is_given_up(s);
+    if (newest != 0 && follows_recovery && state_has(facts->state, FEATURE_SMALL_EPOCHS)) {
+        newest += EPOCH_RIVAL_MARGIN; /* the group that wrote the fence may still be running */
+    }
     if (newest >= preview->epoch && state_has(facts->state, FEATURE_ADOPT_ABOVE_FENCES)) {
         preview->epoch = newest + 1;
     }

@@ -13,6 +13,10 @@
 
 #include "core/command.h"
 
+/* Another group may go on moving a service until somebody stops it, and its fences show a move only
+ * late. So a group that takes the service over leaves this many epochs to the other group. */
+#define EPOCH_RIVAL_MARGIN 60
+
 bool epoch_is_large(uint64_t epoch);
 
 /* Returns the epoch that follows `epoch` in a recovery at the time `wall_ms`. The result rises with
