@@ -41,7 +41,7 @@ void database_merge_view(const struct state *state, const struct policy_input *i
     const struct spec_database *spec = &state->spec.services[service].databases[database];
     const struct step *change =
         execution_find_step(&state->services[service].execution, STEP_SWITCH);
-    /* Only a node that was suspended reports an older reading than this. */
+    /* Only a node that was suspended, or is overloaded, reports an older reading than this. */
     uint64_t fresh_ms = 2 * (spec->interval_ms + spec->timeout_ms) + REPORT_INTERVAL_MS;
     memset(ret, 0, sizeof *ret);
     for (uint32_t n = 0; n < state->node_count; n++) {

@@ -52,6 +52,8 @@ bool processes_signal(bool (*is_meant)(pid_t pid, pid_t relative), pid_t relativ
 bool processes_signal_session(pid_t session, int signal_number);
 /* If memory runs out, the kernel must end this process, and its later children, before the node. */
 void processes_offer_to_oom_killer(pid_t pid);
+/* Returns whether the process or one of its first descendants is runnable. */
+bool processes_want_processor(pid_t pid);
 
 /* runner.c: program_start passes the record to the runner as descriptor 3, with the arguments
  * below. The runner's environment is the one that the program gets. */

@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,7 +15,6 @@
 
 /* A process that hangs in the kernel survives SIGKILL. With so many, no further query starts. */
 #define CHILD_MAX 2048
-#define BUSY_THREADS_PER_PROCESSOR 4
 
 struct stream {
     int fd;
@@ -40,23 +38,6 @@ static void reap_killed(void) {
             killed[i] = killed[--killed_count];
         }
     }
-}
-
-bool program_query_machine_is_busy(void) {
-    char text[128] = "";
-    int fd = open("/proc/loadavg", O_RDONLY | O_CLOEXEC);
-    if (fd >= 0) {
-        (void)!read(fd, text, sizeof text - 1);
-        (void)close(fd);
-    }
-    /* In "0.20 0.18 0.12 3/80 11206", three threads are runnable at this moment. */
-    text[strcspn(text, "/")] = '\0';
-    const char *blank = strrchr(text, ' ');
-    uint64_t runnable = 0;
-    cpu_set_t processors;
-    return blank != NULL && text_to_u64(blank + 1, 0, UINT32_MAX, &runnable) &&
-           sched_getaffinity(0, sizeof processors, &processors) == 0 &&
-           runnable > BUSY_THREADS_PER_PROCESSOR * (uint64_t)CPU_COUNT(&processors);
 }
 
 /* Returns the end of the new pipe to which the program writes, or -1. */
@@ -144,6 +125,10 @@ bool program_query_has_ended(struct program_query *query, const char **ret_outpu
     (void)error_set(error, ERROR_UNAVAILABLE, "the program %s%s%s",
                     program_describe(&report, words), line[0] == '\0' ? "" : ": ", line);
     return true;
+}
+
+bool program_query_is_computing(const struct program_query *query) {
+    return processes_want_processor(query->pid);
 }
 
 void program_query_destroy(struct program_query *query) {

@@ -17,9 +17,9 @@
 /* Starting a program stops the loop: for about a millisecond, and on a busy machine until the new
  * process has had its turn. So a tick spends only this long on starting a region's programs. */
 #define STARTING_MS 10
-/* Every running program gets as much of the processor as the node does. On a busy machine, only
- * this many run for each region, or the node would miss its heartbeats. */
-#define RUNNING_IF_BUSY_MAX 4
+/* Each program that computes gets as much of the processor as the node does. With more than this
+ * many for each region, the node would miss its heartbeats. Programs that hang don't count. */
+#define COMPUTING_MAX 4
 #define EXAMINE_EVERY_MS 30000 /* how often a program is asked for warnings */
 #define HURRIED_MS 500         /* the interval while a move waits for the readings */
 
@@ -179,42 +179,40 @@ static bool is_due(const struct reader *reader, const struct step *waiting, uint
                                 now_ms >= reader->began_ms + HURRIED_MS));
 }
 
-static bool has_room(const struct database_watch *watch, uint32_t region) {
-    uint32_t running = 0;
-    for (uint32_t i = 0; i < watch->count; i++) {
-        running += watch->watched[i]->readers[region].query != NULL;
+static uint32_t count_computing(const struct database_watch *watch, uint32_t region) {
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < watch->count && count < COMPUTING_MAX; i++) {
+        const struct program_query *query = watch->watched[i]->readers[region].query;
+        count += query != NULL && program_query_is_computing(query);
     }
-    return running < RUNNING_IF_BUSY_MAX || !program_query_machine_is_busy();
+    return count;
 }
 
-/* Each region has its own limits, so that the hanging programs of a dead region delay no other. */
+/* Each region has its own limits, so that the programs of a dead region delay no other. */
 static void read_region(struct database_watch *watch, uint32_t region) {
     const struct state *state = poller_state(&watch->poller);
-    uint32_t first = watch->first[region];
-    uint64_t end_ms = poller_now_ms(&watch->poller) + STARTING_MS;
-    bool may_start = true, has_started = false;
+    uint32_t due[ARRAY_LENGTH(watch->watched)], due_count = 0;
     for (uint32_t i = 0; i < watch->count; i++) {
-        uint32_t index = (first + i) % watch->count;
+        uint32_t index = (watch->first[region] + i) % watch->count;
         struct watched *watched = watch->watched[index];
         const struct spec_service *spec = &state->spec.services[watched->service];
         const struct reader *reader = &watched->readers[region];
         const struct step *waiting = find_waiting_step(&state->services[watched->service]);
         if (reader->query != NULL) {
             follow_reading(watch, watched, region, spec->databases[watched->database].timeout_ms);
-            continue;
+        } else if (spec_may_serve(&state->spec, watched->service, region) &&
+                   is_due(reader, waiting, watched->history.now_ms)) {
+            due[due_count++] = index;
         }
-        if (!may_start || !spec_may_serve(&state->spec, watched->service, region) ||
-            !is_due(reader, waiting, watched->history.now_ms)) {
-            continue;
+    }
+    uint32_t room = due_count == 0 ? 0 : COMPUTING_MAX - count_computing(watch, region);
+    uint64_t end_ms = poller_now_ms(&watch->poller) + STARTING_MS;
+    for (uint32_t i = 0; i < due_count; i++) {
+        if (i == room || (i > 0 && poller_now_ms(&watch->poller) >= end_ms)) {
+            watch->first[region] = due[i];
+            return;
         }
-        bool has_time = !has_started || poller_now_ms(&watch->poller) < end_ms;
-        may_start = has_time && has_room(watch, region);
-        if (may_start) {
-            begin_reading(watch, watched, region);
-            has_started = true;
-        } else {
-            watch->first[region] = index;
-        }
+        begin_reading(watch, watch->watched[due[i]], region);
     }
 }
 

@@ -101,7 +101,8 @@ def test_a_bad_program_makes_the_role_unknown_and_delays_nothing_else(group, wor
 
 @pytest.mark.slow
 def test_readings_that_overload_the_machine_take_turns(tmp_path):
-    """The node has one core. Its programs for the standby would need more, and those for home hang."""
+    """The node has one core. Its programs for the standby would need more, and those for home hang. If a
+    hanging program kept its turn, the node would learn too late that home is dead, and the lags would grow too old."""
     service = """  s%d:
     home: us-east-1
     checks: {api: {url: "tcp://127.0.0.1:1", interval: 60s}}
@@ -112,15 +113,16 @@ def test_readings_that_overload_the_machine_take_turns(tmp_path):
     group = noctua.Group(tmp_path / "group", None, regions=[EAST]).make()
     install_program(group)
     group.nodes["n1"].wrapper = ("taskset", "--cpu-list", str(min(os.sched_getaffinity(0))))
-    write_scripts(group, east="sleep 60", read="", west=f"""echo + >> running
+    write_scripts(group, east="echo $NOCTUA_SERVICE >> hung; sleep 60", read="", hung="", west=f"""echo + >> running
         i=0; while [ $i -lt 50000 ]; do i=$((i + 1)); done
         echo - >> running; echo $NOCTUA_SERVICE >> read; {STANDBY}""")
     try:
         group.start().wait_for_level()
         group.apply_spec(f"version: 1\nregions: {{{EAST}: {{}}, {WEST}: {{}}}}\nservices:\n"
                          + "".join(service % i for i in range(64)))
-        noctua.wait_until(lambda: len(set((group.directory / "read").read_text().split())) == 64, 50,
-                          "every standby was read, before any program for home has ended")
+        for name in ("read", "hung"):
+            noctua.wait_until(lambda: len(set((group.directory / name).read_text().split())) == 64, 25,
+                              f"all 64 programs have {name}, before any program for home has ended")
     finally:
         assert not group.end()
     signs = (group.directory / "running").read_text().split()

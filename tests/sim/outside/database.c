@@ -255,7 +255,8 @@ static void print_status(const struct sim *sim, uint32_t s, uint32_t r, char *te
     (void)text_append(text, size, "]%s}", restarts ? ", \"obstacle\": \"it restarts\"" : "");
 }
 
-bool program_query_machine_is_busy(void) {
+bool program_query_is_computing(const struct program_query *query) {
+    (void)query;
     return false;
 }
 

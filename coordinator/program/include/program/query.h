@@ -11,8 +11,6 @@
 
 struct program_query;
 
-/* Returns whether many more threads want to run than this process has processors. */
-bool program_query_machine_is_busy(void);
 /* Starts the request's command, with one more argument. The request's `data` and `timeout_ms`
  * aren't used: the caller destroys a query that takes too long. */
 enum error_code program_query_start(const struct program_request *request, const char *argument,
@@ -22,6 +20,9 @@ enum error_code program_query_start(const struct program_request *request, const
  * fills in `error` instead. */
 bool program_query_has_ended(struct program_query *query, const char **ret_output,
                              struct error *error);
+/* Returns whether the program, or a process that it has started, wants a processor at this moment.
+ * A program that waits for the network doesn't. */
+bool program_query_is_computing(const struct program_query *query);
 /* Kills the program, and whatever else is left in its process group. Unless the program has
  * succeeded, that includes all of its session. */
 void program_query_destroy(struct program_query *query);
