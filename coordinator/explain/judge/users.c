@@ -32,7 +32,8 @@ static bool lacks_lease(const struct facts *facts, uint32_t service, uint32_t re
 static bool has_lost_primary(const struct service *s, uint32_t region) {
     for (uint32_t i = 0; s->execution.to != region && i < s->execution.step_count; i++) {
         const struct step *step = &s->execution.steps[i];
-        if (step->phase == STEP_DONE && step_kinds[step->kind].may_promote) {
+        if (step->phase == STEP_DONE && step_kinds[step->kind].may_promote &&
+            step->kind != STEP_PREFER) {
             return true;
         }
     }
@@ -118,8 +119,7 @@ void users_say(const struct facts *facts, uint32_t only, const uint64_t *alarms,
                                              [USERS_SEEM_SERVED] = "seem to be served",
                                              [USERS_MAY_FAIL] = "may be affected",
                                              [USERS_SOME_FAIL] = "get errors",
-                                             [USERS_LACK_LEASE] =
-                                                 "may be unable to write, and workers are stopped",
+                                             [USERS_LACK_LEASE] = "may be unable to write",
                                              [USERS_CANNOT_WRITE] = "can't write",
                                              [USERS_SEEM_UNSERVED] = "seem to get no service"};
     const struct state *state = facts->state;

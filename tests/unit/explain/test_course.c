@@ -115,7 +115,7 @@ TEST(test_a_pause_inside_the_runbook, SHOWN) {
     tell_of_program(RUN_STEP_DONE);
     stalled_ms = COURSE_STALLED_MS;
     expect_status("SWITCH WAITS",
-                  "Users may be unable to write, and workers are stopped. The move of nocturnal to "
+                  "Users may be unable to write. The move of nocturnal to "
                   "us-west-2 waits: alice paused "
                   "moves. Users are in "
                   "us-east-1, which is up; no region has the lease; before_switch may have made "
@@ -142,7 +142,7 @@ TEST(test_at_level_4_a_switchover_waits_and_is_ended, SHOWN) {
     pass(west_down, 5);
     expect_alarms(HELP);
     expect_status("SWITCH WAITS",
-                  "Users may be unable to write, and workers are stopped. The move of nocturnal to "
+                  "Users may be unable to write. The move of nocturnal to "
                   "us-west-2 waits: us-west-2 is down. "
                   "Users are in us-east-1, "
                   "which is up; no region has the lease. The move goes on when us-west-2 is up. "
@@ -250,7 +250,7 @@ TEST(test_an_undo_asks_nobody_to_mend_the_service, SHOWN) {
     expect_alarms(TURNED);
     expect_status(
         "MOVE UNDONE",
-        "Users may be unable to write, and workers are stopped. nocturnal: us-west-2 was down, so "
+        "Users may be unable to write. nocturnal: us-west-2 was down, so "
         "Noctua began epoch 3 to undo the "
         "switchover, back to "
         "us-east-1. Epoch 3 is under way: a stopped program of runbook prepare may still run on "
@@ -276,7 +276,7 @@ TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
     pass(west_down, 155);
     expect_alarms(HELP | ALARM_BIT(ALARM_APPROVAL_WANTED));
     expect_status("WAITS FOR APPROVAL",
-                  "Users may be unable to write, and workers are stopped. The move of nocturnal to "
+                  "Users may be unable to write. The move of nocturnal to "
                   "us-west-2 waits: us-west-2 is down. "
                   "Users are in "
                   "us-east-1, which is up; no region has the lease; before_switch may have made "
@@ -289,7 +289,7 @@ TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
     expect_alarms(HELP | ALARM_BIT(ALARM_BLOCKED));
     expect_status(
         "BLOCKED",
-        "Users may be unable to write, and workers are stopped. The move of nocturnal to us-west-2 "
+        "Users may be unable to write. The move of nocturnal to us-west-2 "
         "waits: us-west-2 is down, and alice "
         "vetoed moves. "
         "Users are in us-east-1, which is up; no region has the lease; before_switch may have made "
@@ -356,7 +356,7 @@ TEST(test_at_level_4_records_wait_and_give_way, SHOWN) {
     begin_switchover(STEP_DNS);
     pass(west_down, 8);
     expect_alarms(HELP);
-    expect_status("SUSPECT", "Users may be unable to write, and workers are stopped. us-west-2 is "
+    expect_status("SUSPECT", "Users may be unable to write. us-west-2 is "
                              "down, and users are still in us-east-1. nocturnal "
                              "moves to us-east-1 in 23s, and serves all users in about 91s. "
                              "To stop it: noctuactl veto nocturnal --for 30m --reason \"...\"");

@@ -66,7 +66,7 @@
       "the service has moved too recently", \
       "it has moved too recently", GATE_TOO_SOON) \
     X(FLAPPING, "flapping", false, COUNT, \
-      "fewer automatic moves than `max_moves` allows, and fewer than two failovers given up within an hour", \
+      "fewer automatic moves than `max_moves` allows, and fewer than two failovers given up in their cut-over within an hour", \
       "the service has moved too often", \
       "it has moved too often", GATE_TOO_SOON) \
     X(TARGET_HEALTHY, "target_healthy", true, VOTES, \
