@@ -461,9 +461,14 @@ static void forget_ended_causes(struct incidents *incidents, uint64_t now_ms) {
     for (struct watch *watch = next; watch != NULL; watch = next) {
         next = TAILQ_NEXT(watch, link);
         /* If a cause ends while its watch waits for more services of the region, the cause is still
-         * paged, unless its page would ask for a command that is no longer needed. */
-        watch->is_due = watch->is_due || (watch->phase == WATCH_WAITS && watch->due_ms != 0 &&
-                                          (ALARM_BIT(watch->key.alarm) & ASKS_FOR_COMMAND) == 0);
+         * paged, unless its page would ask for a command that is no longer needed, or a person has
+         * answered an earlier page. */
+        const struct outage_memory *outage = find_outage(incidents, watch->key.subject);
+        bool is_answered = outage != NULL && outage->was_paged && outage->declined_ms == now_ms;
+        bool is_needless = (ALARM_BIT(watch->key.alarm) & ASKS_FOR_COMMAND) != 0 ||
+                           (is_answered && is_of_outage(watch->key.alarm, watch->region));
+        watch->is_due =
+            watch->is_due || (watch->phase == WATCH_WAITS && watch->due_ms != 0 && !is_needless);
         /* A short gap must not restart the delay of a service that is in its region's incident, or
          * is about to join it. */
         watch->noted_ms = watch->is_noted ? now_ms : watch->noted_ms;
@@ -535,7 +540,13 @@ static bool awaits_leader(const struct incidents *incidents, const struct watch 
 }
 
 static void page_if_ready(struct incidents *incidents, struct watch *watch, uint64_t now_ms) {
+    struct outage_memory *outage = is_of_outage(watch->key.alarm, watch->region)
+                                       ? find_outage(incidents, watch->key.subject)
+                                       : NULL;
     if (awaits_leader(incidents, watch, now_ms)) {
+        if (outage != NULL) {
+            outage->was_paged = true; /* by the leader */
+        }
         return;
     }
     if (watch->phase == WATCH_WAITS) {
@@ -560,9 +571,7 @@ static void page_if_ready(struct incidents *incidents, struct watch *watch, uint
         pager_begin_again(incidents->pager, &watch->key, watch->line, NULL);
         watch->has_news = false;
     }
-    struct outage_memory *outage = find_outage(incidents, watch->key.subject);
-    if (outage != NULL && watch->phase != WATCH_WAITS &&
-        is_of_outage(watch->key.alarm, watch->region)) {
+    if (outage != NULL && watch->phase != WATCH_WAITS) {
         outage->was_paged = true;
     }
 }
