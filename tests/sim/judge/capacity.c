@@ -158,14 +158,19 @@ uint32_t judged_count_witnesses(const struct state *state, uint32_t s, uint32_t 
     return count;
 }
 
-static bool are_most_clocks_ahead(const struct sim *sim, const struct state *state,
-                                  uint64_t by_ms) {
-    uint32_t count = 0;
+/* Whether the group's time can have run ahead by so much: most clocks have jumped during the wait,
+ * or one clock is ahead, and so many nodes are down that the right clocks are no majority. */
+static bool may_time_run_ahead(const struct sim *sim, const struct state *state, uint64_t by_ms,
+                               bool has_jumped) {
+    uint32_t ahead = 0, right = 0;
     for (uint32_t n = 0; n < sim->node_count; n++) {
-        count += state_find_node(state, sim->nodes[n].id) != NONE_INDEX &&
-                 sim->nodes[n].wall_offset_ms >= (int64_t)by_ms;
+        const struct sim_node *node = &sim->nodes[n];
+        if (state_find_node(state, node->id) != NONE_INDEX) {
+            ahead += node->wall_offset_ms >= (int64_t)by_ms;
+            right += node->wall_offset_ms < (int64_t)by_ms && node_state(node) != NULL;
+        }
     }
-    return 2 * count > state->node_count;
+    return 2 * ahead > state->node_count ? has_jumped : ahead > 0 && 2 * right <= state->node_count;
 }
 
 /* The wait for capacity has just ended. If no node sees the cold standby alive, only a failover may
@@ -184,8 +189,9 @@ static void judge_cold_standby(struct sim *sim, const struct state *state, uint3
     }
     bool is_early = waited_us < spec->capacity[0].ready_within_ms * 990;
     bool has_jumped = sim->truth.clocks_jumped_us + SIM_SECOND >= sim->now_us - waited_us;
-    if (is_early && has_jumped && state->leader_index > execution->decide_index &&
-        are_most_clocks_ahead(sim, state, spec->capacity[0].ready_within_ms - waited_us / SIM_MS)) {
+    if (is_early && state->leader_index > execution->decide_index &&
+        may_time_run_ahead(sim, state, spec->capacity[0].ready_within_ms - waited_us / SIM_MS,
+                           has_jumped)) {
         judge_users_excuse(sim, s, EXCUSE_CLOCKS_JUMPED);
         is_early = false;
     }

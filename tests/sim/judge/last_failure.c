@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "explain/past.h"
 #include "explain/report.h"
+#include "core/errors.h"
 #include "core/debts.h"
 #include "core/pending.h"
 #include "last_failure_look.h"
@@ -200,6 +201,12 @@ static void await_next(struct sim *sim, struct demand *demand, uint32_t s,
     demand->end_us =
         sim->now_us +
         (demand->phase == AWAITS_SWITCH ? switch_within_us(sim, s, before) : END_SLACK_MS * SIM_MS);
+    /* After errors, the rule waits this long for copies, even if `ready_within` is shorter. */
+    uint64_t copies_us = sim->last_failure.capacity_us, doubt_us = 30 * SIM_SECOND;
+    if (demand->phase == AWAITS_SWITCH && copies_us != 0 && copies_us < doubt_us &&
+        errors_are_seen(world_newest_state(sim), s, before->active)) {
+        demand->end_us += doubt_us - copies_us;
+    }
 }
 
 static void drop_demand(struct sim *sim, struct demand *demand, uint32_t s, uint32_t closed) {

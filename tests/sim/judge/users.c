@@ -237,6 +237,7 @@ static bool is_gate_closed(const struct look *look) {
     return look->spec->mode != MODE_AUTO || look->state->halted || is_overridden(look) ||
            (is_held_by_pace && truth_down_us(look->sim, look->s, users) > 0) ||
            (service->suspect.open && service->suspect.rejected) ||
+           (execution_is_open(execution) && execution->is_turn_rejected) ||
            is_blocked_by_set(&service->suspect) || look->kept->is_left_to_people ||
            service->debt_count == DEBT_MAX || !judged_has_three_regions(look->state);
 }

@@ -190,6 +190,11 @@ void people_heed_pages(struct sim *sim) {
             runbooks_mend_store(sim->runbooks, s);
         }
         const struct state *state = people_leader_state(sim);
+        bool regrets_rejection = !sim->faults_on && (alarms & ALARM_BIT(ALARM_MOVE_STOPPED)) != 0 &&
+                                 state != NULL && state->services[s].execution.is_turn_rejected;
+        if (regrets_rejection) {
+            people_act_as(sim, WISH_APPROVE, s, true);
+        }
         if (database_is_watched(sim) && sim->stores[s].exists && state != NULL) {
             store_heed_roles(sim, state, s, alarms);
         }
