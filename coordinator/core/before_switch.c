@@ -156,16 +156,26 @@ void before_switch_note_health(struct apply *a) {
     }
 }
 
+/* Returns the bit of the region that an open run of `before_switch` may still make writable. */
+static uint32_t region_of_open_run(const struct state *state, uint32_t service) {
+    const struct spec_service *spec = &state->spec.services[service];
+    const struct run *run = run_find_open(state, spec->name, spec->before_switch);
+    bool counts = run != NULL && state_has(state, FEATURE_OPEN_RUNS_AT_SWITCH);
+    return counts ? region_bit(spec_find_region(&state->spec, run->to)) : 0;
+}
+
 void before_switch_note_switch(struct apply *a, uint32_t service) {
     struct service *s = &a->state->services[service];
     const struct execution *execution = &s->execution;
     bool has_run =
         execution->has_stages && execution_find_step(execution, STEP_BEFORE_SWITCH) != NULL;
     /* An adoption clears the set of regions that may be writable, because the person who adopts the
-     * service thereby states that it runs in this region alone. */
+     * service thereby states that it runs in this region alone. But that person can't know
+     * what a program that is still running will do. */
     bool keeps_list = has_run || (s->writable != 0 && execution_kind_moves(execution->kind));
-    set_writable(s, keeps_list ? writable_regions(s) | region_bit(execution->to) : 0,
-                 execution->to);
+    uint32_t others =
+        (keeps_list ? writable_regions(s) : 0) | region_of_open_run(a->state, service);
+    set_writable(s, others | region_bit(execution->to), execution->to);
 }
 
 /* --- a program that was stopped --- */

@@ -121,6 +121,22 @@ TEST(test_an_adoption_forgets_all_regions, PLAY) {
     assert_int_equal(group_service(group)->writable, 0);
 }
 
+/* The run's program may make the west writable after the adoption, and the run may never end. */
+TEST(test_an_adoption_remembers_the_region_of_an_open_run, PLAY) {
+    for (uint32_t level = 5; level <= 6; level++) {
+        group_use_level(level);
+        struct group *group = play_open(WITH_RUNBOOK);
+        play_order(group, EXECUTION_SWITCHOVER, WEST);
+        play_assert_arrives(group, WEST);
+        play_order(group, EXECUTION_ADOPT, EAST);
+        const struct run *run = group_start_run(group, "prepare");
+        assert_string_equal(run->to, "us-west-2");
+        play_on(group);
+        assert_int_equal(group_service(group)->active, EAST);
+        assert_int_equal(stray(group), level == 6 ? WEST : NONE_INDEX);
+    }
+}
+
 /* The runbook would make the only writable store read-only. */
 TEST(test_a_run_never_leaves_the_region_in_which_the_service_was_adopted_again, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
