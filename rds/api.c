@@ -20,6 +20,7 @@
 #define ATTEMPT_MAX 4
 #define BACKOFF_FIRST_MS 200
 #define PAGE_MAX 20
+#define NO_CREDENTIALS "no AWS credentials: "
 #define LAG_SEARCHED_MS 900000
 
 static const struct aws_service rds_service = {.name = "rds", .variable = "RDS"};
@@ -171,13 +172,18 @@ static enum error_code say_failure(const struct rds_api *api, const struct call 
                          call->service == &cloudwatch ? "cloudwatch" : "rds", call->action,
                          call->error.message);
     }
+    if (call->outcome == AWS_NO_KEYS) {
+        return error_set(error, ERROR_UNAVAILABLE, "%s%s",
+                         text_starts_with(call->error.message, NO_CREDENTIALS) ? ""
+                                                                               : NO_CREDENTIALS,
+                         call->error.message);
+    }
     bool may_pass = call->outcome != AWS_REFUSED || is_refused_as(call, AWS_ERROR_SERVER) ||
                     is_refused_as(call, AWS_ERROR_STRANGE) ||
                     is_refused_as(call, AWS_ERROR_CREDENTIALS);
     enum error_code code = may_pass ? ERROR_UNAVAILABLE : ERROR_REFUSED;
     return error_set(error, is_refused_as(call, AWS_ERROR_THROTTLED) ? ERROR_LIMIT : code, "%s: %s",
-                     call->outcome == AWS_NO_KEYS ? "no AWS credentials" : call->action,
-                     call->error.message);
+                     call->action, call->error.message);
 }
 
 /* --- reading --- */

@@ -101,6 +101,13 @@ def test_a_mistake_is_named_with_its_cure(arguments, status, words):
         assert (done.returncode, done.stdout) == (status, "") and words in done.stderr[:SHOWN], done
 
 
+def test_missing_credentials_are_named_once(tmp_path):
+    with Rds() as rds:
+        done = run(rds, "status", *GLOBAL, EAST, AWS_ACCESS_KEY_ID="", AWS_SECRET_ACCESS_KEY="", HOME=str(tmp_path))
+        assert done.returncode == 1 and done.stderr.count("no AWS credentials") == 1, done
+        assert "no AWS credentials: none in the environment" in done.stderr[:SHOWN]
+
+
 def test_a_missing_permission_is_named():
     with Rds() as rds:
         rds.fault("DescribeDBClusters", "AccessDenied")
