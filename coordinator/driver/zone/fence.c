@@ -48,7 +48,7 @@ static void decode_fence_text(const char *value, char text[DRIVER_FENCE_MAX]) {
     bool quoted = false;
     unsigned char byte;
     while (length < DRIVER_FENCE_MAX - 1 && zone_next_txt_byte(&value, &quoted, &byte)) {
-        char one[2] = {':', '\0'};
+        char one[DRIVER_FENCE_MAX] = ":"; /* the size that driver_fence_is_valid may read */
         if (byte > ' ' && byte < 0x7f) {
             one[0] = (char)tolower(byte);
         }
