@@ -436,10 +436,23 @@ static void judge_idleness(const struct look *look) {
 
 /* --- rule 3 --- */
 
+/* Returns the regions whose stores are writable. A watched store outside the active region counts
+ * only while its region is up, because no node can read it before then. */
+static uint32_t judged_writable_regions(const struct look *look) {
+    const struct sim *sim = look->sim;
+    uint32_t writable = sim->stores[look->s].writable;
+    for (uint32_t r = 0; r < world_serving_count(sim) && database_is_watched(sim); r++) {
+        if (r != look->service->active && !judge_is_up(sim, r)) {
+            writable &= ~region_bit(r);
+        }
+    }
+    return writable;
+}
+
 static void judge_store(const struct look *look) {
     struct sim *sim = look->sim;
     const struct service *service = look->service;
-    uint32_t writable = sim->stores[look->s].writable;
+    uint32_t writable = judged_writable_regions(look);
     uint64_t alarms = ALARM_BIT(ALARM_STORE_WRITABLE) | ALARM_BIT(ALARM_TWO_PRIMARIES);
     bool is_wrong = sim->stores[look->s].exists && writable != UINT32_C(1) << service->active;
     if (database_is_watched(sim) && __builtin_popcount(writable) < 2) {
