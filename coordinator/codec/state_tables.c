@@ -247,6 +247,7 @@ DEFINE_TABLE(ruling_table, struct ruling, ruling,
     ROW_TIME(struct ruling, loss_ms),
     ROW_BOOL(struct ruling, url_has_worked),
     ROW_BOOL(struct ruling, was_down_to_promote),
+    ROW_BOOL(struct ruling, url_outlives_database),
 );
 
 static DEFINE_TABLE(try_record_table, struct try_record, try_record,

@@ -310,10 +310,13 @@ static void note_doubt(const struct situation *is, uint32_t r, struct region_not
 
 /* Returns the new value of `loss_ms`. A lease has stopped the writers when the runbook begins.
  * Without a lease, the loss may grow for as long as the old primary is left, and after the runbook
- * no lag measures it any more. */
+ * no lag measures it any more. Nor does a lag measure the writes of a primary that is cut off. */
 static uint64_t find_loss_ms(const struct situation *is) {
     const struct move_facts *move = &is->move;
     uint64_t noted_ms = is_new_move(is) ? 0 : is->last->loss_ms;
+    if (is->url_outlives_database && move->to != is->users) {
+        return RULING_LOSS_UNKNOWN;
+    }
     if (!move->has_run) {
         return noted_ms;
     }

@@ -96,10 +96,10 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
     if (!state_has(state, FEATURE_RULINGS) || !service_is_managed(s)) {
         return false;
     }
-    bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
-                     s->ruling.suspect_index != 0 || s->ruling.retry_ms != 0 ||
-                     s->ruling.has_come_back || s->ruling.certain_ms != 0 ||
-                     s->ruling.url_has_worked || s->ruling.loss_ms != 0;
+    bool has_notes =
+        s->ruling.epoch != 0 || s->ruling.trial_ms != 0 || s->ruling.suspect_index != 0 ||
+        s->ruling.retry_ms != 0 || s->ruling.has_come_back || s->ruling.certain_ms != 0 ||
+        s->ruling.url_has_worked || s->ruling.url_outlives_database || s->ruling.loss_ms != 0;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const struct region_notes *notes = &s->ruling.regions[r];
         has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||
@@ -281,12 +281,11 @@ static bool has_role(const struct reading *r, uint32_t region, enum database_rol
     return has;
 }
 
-/* Returns the fact `url_works`. The region's own nodes don't count, because they may reach an
- * address that no user can reach. While no other node has reported, as just after an election, the
- * last ruling's finding stands. */
-static bool does_url_work(const struct reading *r, uint32_t region) {
-    if (standing_is_alive(standing_by_votes(r->state, r->service, region)) ||
-        service_databases_have_died(&r->databases, region)) {
+/* Whether `public_url` works in a region that isn't voted alive. The region's own nodes don't
+ * count, because they may reach an address that no user can reach. While no other node has
+ * reported, as just after an election, the last ruling's finding stands. */
+static bool does_url_answer(const struct reading *r, uint32_t region) {
+    if (standing_is_alive(standing_by_votes(r->state, r->service, region))) {
         return false;
     }
     bool has_report = false, works = false;
@@ -300,6 +299,19 @@ static bool does_url_work(const struct reading *r, uint32_t region) {
         }
     }
     return has_report ? works : r->s->ruling.url_works;
+}
+
+/* Fills in the facts `url_works` and `url_outlives_database`. */
+static void read_url(const struct reading *r, struct situation *is) {
+    bool answers = does_url_answer(r, is->users);
+    is->url_works = answers && !service_databases_have_died(&r->databases, is->users);
+    for (uint32_t d = 0; d < r->databases.count && answers; d++) {
+        const struct service_database *database = &r->databases.each[d];
+        if (database->kind == DATABASE_KIND_WATCHED &&
+            database->regions[is->users].role == DATABASE_UNKNOWN) {
+            is->url_outlives_database = true;
+        }
+    }
 }
 
 static struct region_facts read_region(const struct reading *r, const struct situation *is,
@@ -614,7 +626,7 @@ static void read_situation(const struct state *state, const struct policy_input 
         uint32_t primaries = service_databases_primaries(&r.databases, index);
         ret->has_late_writers = (primaries & region_bit(execution->from)) != 0;
     }
-    ret->url_works = does_url_work(&r, ret->users);
+    read_url(&r, ret);
     ret->is_set_behind = is_set_behind(&r, ret->move.skipped_gates);
     ret->cannot_sign = input->readings[service].cannot_sign &&
                        (ret->move.skipped_gates & GATE_BIT(GATE_TARGET_READY)) == 0;

@@ -42,18 +42,21 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
                                                              : "where the service is active";
     bool may_turn = is_moving && move_may_be_replaced(s) && !move_has_switched(&s->execution);
     concern->news = 2 * wanted + may_turn; /* an open page is sent again if its advice changes */
+    struct decision decision;
+    bool has_way_back = move_has_way_back(s) && decision_find(facts, service, &decision);
+    /* The choice comes first, because a person who has stopped the old primary can't go back. */
+    bool must_choose = has_way_back && wanted == s->execution.to;
     concern_say(
-        concern->text, "%s has a second primary in %s. Keep the one in %s, %s. %s", spec->name,
+        concern->text, "%s has a second primary in %s. %s the one in %s, %s. %s", spec->name,
         region_name(facts->state, (uint32_t)__builtin_ctz(others)),
+        must_choose ? "If DNS can't follow, go back with the command that follows, and lose the "
+                      "new region's writes. Otherwise keep"
+                    : "Keep",
         region_name(facts->state, wanted), why,
         may_turn ? "But the move may still turn around, so stop neither before the move has ended"
                  : "Stop the other's writes, and save what only it has before you make it follow");
-    struct decision decision;
-    if (move_has_way_back(s) && decision_find(facts, service, &decision)) {
-        concern_say(concern->text, wanted == s->execution.to
-                                       ? ". If DNS can't follow, stop nothing, but go back, and "
-                                         "lose the new region's writes"
-                                       : ". A failover takes the service back");
+    if (has_way_back) {
+        concern_say(concern->text, "%s", must_choose ? "" : ". A failover takes the service back");
         concern_advise(concern, decision.command);
     } else if (wanted == s->active) {
         (void)databases_advise_way_back(facts, service, concern->command);

@@ -80,6 +80,12 @@ static void begin_outage_texts(const struct facts *facts, const struct outage *o
     if (outage_url_works(&s->outage) && !outage->is_alone && !outage->of_errors) {
         concern_say(concern->text, ", but the public URL works");
         concern_say(concern->sentence, " by its checks, but the public URL works");
+    } else if (s->ruling.url_outlives_database && !outage->is_alone &&
+               outage->region == s->ruling.users) {
+        const char *doubt = ", and its database doesn't answer, but the public URL works. If the "
+                            "database still takes writes, a failover loses them";
+        concern_say(concern->text, "%s", doubt);
+        concern_say(concern->sentence, "%s", doubt);
     }
     /* An open page is sent again if errors turn into a death, or `public_url` stops working. */
     concern->news = s->outage.worse_index + (s->outage.notes.url == OUTAGE_URL_UNKNOWN);

@@ -361,11 +361,13 @@ static enum outage_url watch_url(const struct facts *facts, uint32_t service,
     }
     uint64_t fall_ms = pace_fall_ms(&facts->state->spec.services[service]) + REPORT_INTERVAL_MS;
     remember_url(facts, &s->outage, &served, fall_ms, memory);
-    /* A front page may work without its database. */
+    /* A front page may work without its database. But the first page waits for the first request,
+     * so that it can say if the database may only be cut off. */
     struct service_databases databases;
     facts_view_databases(facts, service, &databases);
     if (service_databases_have_died(&databases, s->active)) {
-        return OUTAGE_URL_FAILS;
+        bool is_tried = memory->bad_count > 0 || memory->good_count >= URL_GOOD_MIN;
+        return is_tried || noted != OUTAGE_URL_UNTRIED ? OUTAGE_URL_FAILS : noted;
     }
     uint64_t series_ms = memory->asked_ms - memory->since_ms;
     if (noted == OUTAGE_URL_UNTRIED) {

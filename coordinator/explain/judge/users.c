@@ -93,7 +93,7 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
     bool is_down = outage_looks_down(facts, service, region);
     bool url_works = outage_url_works(&s->outage) || s->ruling.url_works;
     if (is_down && !url_works) {
-        return USERS_SEEM_UNSERVED;
+        return s->ruling.url_outlives_database ? USERS_MAY_FAIL : USERS_SEEM_UNSERVED;
     }
     if (lacks_lease(facts, service, region)) {
         return has_lost_primary(s, region) ? USERS_CANNOT_WRITE : USERS_LACK_LEASE;

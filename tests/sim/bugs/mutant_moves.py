@@ -173,7 +173,7 @@ MEMORY = {
     "writable-forgotten": Mutant(
         "a region is forgotten although the runbook hasn't succeeded",
         [STORE, "before_switch is told the other region (41)"],
-        [(RUNBOOK, "keeps_list ? writable_regions(s) | region_bit(execution->to) : 0", "0")],
+        [(RUNBOOK, "keeps_list ? writable_regions(s) : 0", "0")],
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "writable-for-ever": Mutant(

@@ -448,6 +448,30 @@ TEST(test_a_lease_keeps_users_from_writing_at_home_again, PLAY) {
     assert_true(group_service(group)->ruling.loss_ms < MAX_LAG_MS);
 }
 
+/* With a lease, the front page may stop working before the runbook begins. */
+static uint64_t loss_behind_front_page(struct database_reading home, bool url_works) {
+    struct group *group = open_with(0);
+    group->database[EAST] = home;
+    group->url_works[EAST] = url_works;
+    play_failover(group);
+    assert_false(play_lead(group, 1));
+    group->url_works[EAST] = false;
+    const struct run *run = play_begin_run(group);
+    assert_false(play_lead(group, 1));
+    play_finish_run(group, run);
+    group->database[WEST].role = DATABASE_PRIMARY;
+    play_on(group);
+    assert_int_equal(group_service(group)->active, WEST);
+    return last_move(group)->ruled_loss_ms;
+}
+
+TEST(test_the_loss_is_unknown_if_users_reach_a_region_whose_database_is_cut_off, PLAY) {
+    const struct database_reading stopped = {.role = DATABASE_CHANGING, .obstacle = "stopped"};
+    assert_int_equal(loss_behind_front_page(unknown, true), RULING_LOSS_UNKNOWN);
+    assert_true(loss_behind_front_page(unknown, false) < RULING_LOSS_UNKNOWN);
+    assert_true(loss_behind_front_page(stopped, true) < RULING_LOSS_UNKNOWN);
+}
+
 static uint64_t loss_after_return(bool has_lease, uint32_t after_s) {
     struct group *group = promote_west(has_lease);
     play_on(group);

@@ -173,11 +173,9 @@ TEST(test_the_finding_ends_with_the_outage, PLAY) {
 }
 
 TEST(test_the_new_fields_of_a_ruling_wait_for_their_level, PLAY) {
-    const struct ruling too_new[] = {{.url_works = true},
-                                     {.url_has_worked = true},
-                                     {.has_old_primary = true},
-                                     {.was_down_to_promote = true},
-                                     {.loss_ms = 1}};
+    const struct ruling too_new[] = {
+        {.url_works = true},       {.url_has_worked = true},      {.url_outlives_database = true},
+        {.has_old_primary = true}, {.was_down_to_promote = true}, {.loss_ms = 1}};
     group_use_level(5);
     struct group *group = play_open(0);
     for (size_t i = 0; i < ARRAY_LENGTH(too_new); i++) {

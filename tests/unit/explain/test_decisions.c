@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "explain/concerns.h"
 #include "explain/ready.h"
+#include "explain/users.h"
 #include "documents/sections.h"
 #include "move_scene.h"
 
@@ -47,6 +48,12 @@ static void expect_page(enum alarm alarm, const char *part) {
     expect_part(page, part);
 }
 
+static enum users_get judge_users(void) {
+    struct facts facts;
+    look(&facts, LEADER_PLACE);
+    return users_judge(&facts, 0, 0);
+}
+
 static bool has_choice(const char *text) {
     explain();
     bool has = false;
@@ -80,6 +87,19 @@ TEST(test_a_failover_without_a_destination_names_the_override, SHOWN) {
     pass(east_down, 60);
     expect_page(ALARM_BLOCKED, "while its public URL works");
     expect_part(page, "Only if users aren't served, move it now: " FAIL_OVER);
+}
+
+TEST(test_a_page_says_that_the_url_works_although_the_database_is_silent, SHOWN) {
+    watch_ledger();
+    group.database[EAST] = unknown;
+    pass(east_down, 3);
+    expect_page(ALARM_SUSPECT, "us-east-1 is down");
+    assert_null(strstr(page, "public URL"));
+    assert_int_equal(judge_users(), USERS_SEEM_UNSERVED);
+    group.url_works[EAST] = true;
+    pass(east_down, 1);
+    expect_page(ALARM_SUSPECT, "its database doesn't answer, but the public URL works");
+    assert_int_equal(judge_users(), USERS_MAY_FAIL);
 }
 
 TEST(test_a_lag_that_cannot_be_measured_again_needs_a_person, SHOWN) {
@@ -121,7 +141,10 @@ TEST(test_every_page_names_the_way_back_after_the_switch, SHOWN) {
     carry_on_until(STEP_DNS);
     return_as_primary(false);
     stalled_ms = 60000;
-    expect_page(ALARM_TWO_PRIMARIES, "Keep the one in us-west-2, where the service is moving");
+    expect_page(
+        ALARM_TWO_PRIMARIES,
+        "If DNS can't follow, go back with the command that follows, and lose the new region's "
+        "writes. Otherwise keep the one in us-west-2, where the service is moving");
     expect_part(page, GO_BACK);
     expect_page(ALARM_MOVE_STOPPED, GO_BACK);
     explain();

@@ -134,6 +134,9 @@ struct situation {
     /* The users' region is voted down, but `public_url` works at the region's own address, and the
      * region's databases answer. Its health check may be wrong, or only its front page may work. */
     bool url_works;
+    /* The same, but a watched database there doesn't answer. The region counts as dead. Yet the
+     * database may only be cut off from the nodes, and go on taking the users' writes. */
+    bool url_outlives_database;
     /* The move leads away from the users' region, but a reading that began after `before_switch`
      * had ended shows a watched database there as primary. In a failover of a service without a
      * lease, a reading also counts while that runbook is still running. */

@@ -104,9 +104,9 @@ struct ruling {
     /* Reasons that the person who ordered this switchover has accepted, as a mask of REASON_BIT
      * values. They don't hold the move up. */
     uint32_t waived;
-    /* The next five fields are set from feature level 6 on. The first two are the facts of the
+    /* The next six fields are set from feature level 6 on. The first three are the facts of the
      * same names in struct situation, so that every node can tell people of them. */
-    bool url_works, has_old_primary;
+    bool url_works, url_outlives_database, has_old_primary;
     /* `url_works` has been true since the users' region was last voted alive. The region's checks
      * may then be wrong, and may never show that it has recovered. */
     bool url_has_worked;
@@ -115,7 +115,8 @@ struct ruling {
     bool was_down_to_promote;
     /* The span of the watched databases' writes that the move may lose. It is measured when
      * `before_switch` begins, which may be long after the gates were read, and is 0 until then. It
-     * grows while the old primary can take writes, at most to RULING_LOSS_UNKNOWN. In a ruling
+     * grows while the old primary can take writes, at most to RULING_LOSS_UNKNOWN. It takes that
+     * value at any time of the move if the fact `url_outlives_database` holds. In a ruling
      * without a move, that value stands for `has_late_writers`, and corrects the last move's entry
      * in the history. */
     uint64_t loss_ms;
