@@ -248,6 +248,7 @@ DEFINE_TABLE(ruling_table, struct ruling, ruling,
     ROW_BOOL(struct ruling, url_has_worked),
     ROW_BOOL(struct ruling, was_down_to_promote),
     ROW_BOOL(struct ruling, url_outlives_database),
+    ROW_BOOL(struct ruling, may_have_unseen_writes),
 );
 
 static DEFINE_TABLE(try_record_table, struct try_record, try_record,

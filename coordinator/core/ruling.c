@@ -64,6 +64,7 @@ bool rulings_are_alike(const struct ruling *a, const struct ruling *b) {
                      a->certain_ms == b->certain_ms && a->url_works == b->url_works &&
                      a->url_has_worked == b->url_has_worked &&
                      a->url_outlives_database == b->url_outlives_database &&
+                     a->may_have_unseen_writes == b->may_have_unseen_writes &&
                      a->was_down_to_promote == b->was_down_to_promote &&
                      a->has_old_primary == b->has_old_primary && a->loss_ms == b->loss_ms;
     for (uint32_t r = 0; r < REGION_MAX; r++) {

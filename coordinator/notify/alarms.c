@@ -140,6 +140,8 @@ static void note_concern(void *context, const struct concern *concern) {
         .is_hidden = concern->hidden,
         .url_works = of_service && has_quorum(round->facts) &&
                      outage_url_works(&state->services[concern->service].outage),
+        .may_lose_writes =
+            of_service && state->services[concern->service].ruling.may_have_unseen_writes,
         .is_region_empty = concern->is_region_empty,
         .line = line,
         .statement_length = statement_length,

@@ -53,7 +53,7 @@ struct watch {
     enum watch_phase phase;
     char region[NAME_SIZE];
     bool is_noted, is_due; /* whether, in this round, a cause was noted and the alarm is due */
-    bool is_crowded, announces, url_works, wakes, leads, is_region_empty;
+    bool is_crowded, announces, url_works, may_lose_writes, wakes, leads, is_region_empty;
     enum urgency urgency; /* of the cause */
     bool is_imminent;
     bool can_wait;   /* the cause is urgent, but notify/wakes.h has lowered the page's urgency */
@@ -204,6 +204,7 @@ static void keep_line(struct watch *watch, const struct incident_cause *cause) {
     watch->is_imminent = cause->is_imminent;
     watch->announces = cause->announces;
     watch->url_works = cause->url_works;
+    watch->may_lose_writes = cause->may_lose_writes;
     watch->is_region_empty = cause->is_region_empty;
     watch->wakes = cause->wakes;
     watch->leads = cause->leads;
@@ -368,7 +369,7 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
     char detail[PAGER_DETAIL_SIZE] = "";
     struct watch *watch;
     uint32_t count = crowd->grouped_count + crowd->waiting_count;
-    uint32_t named_count = 0, served_count = 0;
+    uint32_t named_count = 0, served_count = 0, losing_count = 0;
     bool is_region_empty = false;
     bool is_cut = example->statement_length > EXAMPLE_MAX_BYTES;
     (void)TEXT_APPEND(detail, "%u services: %.*s%s. Affected in %s:", count,
@@ -384,6 +385,7 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
         }
         watch->phase = WATCH_GROUPED;
         served_count += watch->url_works;
+        losing_count += watch->may_lose_writes;
         is_region_empty = is_region_empty || watch->is_region_empty;
         watch->has_news = false;
         watch->grouped_ms = crowd->grouped_count > 0 ? crowd->grouped_ms : now_ms;
@@ -397,6 +399,9 @@ static void begin_region_incident(struct incidents *incidents, const struct crow
     }
     if (served_count > 0) {
         (void)TEXT_APPEND(detail, ". The public URL works for %u of them", served_count);
+    }
+    if (losing_count > 0) {
+        (void)TEXT_APPEND(detail, ". %u of them may lose writes", losing_count);
     }
     if (example->announces) {
         /* A veto of all services would also block the failovers out of other regions. */

@@ -41,7 +41,8 @@ enum core_error apply_ruling(struct apply *a) {
         return CORE_NOT_SUPPORTED;
     }
     if (!state_has(state, FEATURE_URL_EVIDENCE) &&
-        (c->ruling.url_works || c->ruling.url_has_worked || c->ruling.url_outlives_database)) {
+        (c->ruling.url_works || c->ruling.url_has_worked || c->ruling.url_outlives_database ||
+         c->ruling.may_have_unseen_writes)) {
         return CORE_NOT_SUPPORTED;
     }
     if (!state_has(state, FEATURE_OLD_PRIMARIES) &&

@@ -55,7 +55,7 @@ struct objection {
 struct notes {
     bool is_lost;
     uint64_t trial_ms, certain_ms, retry_ms;
-    bool has_come_back, url_has_worked, was_down_to_promote;
+    bool has_come_back, url_has_worked, may_have_unseen_writes, was_down_to_promote;
     uint64_t loss_ms;
     struct region_notes regions[REGION_MAX];
 };

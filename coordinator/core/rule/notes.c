@@ -157,10 +157,13 @@ static uint64_t find_certain_ms(const struct situation *is, const struct notes *
     return at_most(is, certain_ms, CHANCE_MS);
 }
 
+static bool is_same_outage(const struct situation *is) {
+    return is_voted_down(is, is->users) && !have_users_moved(is);
+}
+
 /* Returns the new value of `url_has_worked`, which lasts as long as the region's outage. */
 static bool find_url_has_worked(const struct situation *is) {
-    bool is_same_outage = is_voted_down(is, is->users) && !have_users_moved(is);
-    return is->url_works || (is->last->url_has_worked && is_same_outage);
+    return is->url_works || (is->last->url_has_worked && is_same_outage(is));
 }
 
 enum serving find_serving(const struct situation *is, const struct notes *notes) {
@@ -308,13 +311,20 @@ static void note_doubt(const struct situation *is, uint32_t r, struct region_not
 
 /* --- What the move may lose --- */
 
+/* Returns the new value of `may_have_unseen_writes`. Once the runbook has begun, it may itself have
+ * stopped the database. */
+static bool find_may_have_unseen_writes(const struct situation *is) {
+    bool is_noticed = is->url_outlives_database && !is->move.has_run;
+    return is_noticed || (is->last->may_have_unseen_writes && is_same_outage(is) && !is->url_works);
+}
+
 /* Returns the new value of `loss_ms`. A lease has stopped the writers when the runbook begins.
  * Without a lease, the loss may grow for as long as the old primary is left, and after the runbook
  * no lag measures it any more. Nor does a lag measure the writes of a primary that is cut off. */
-static uint64_t find_loss_ms(const struct situation *is) {
+static uint64_t find_loss_ms(const struct situation *is, const struct notes *notes) {
     const struct move_facts *move = &is->move;
     uint64_t noted_ms = is_new_move(is) ? 0 : is->last->loss_ms;
-    if (is->url_outlives_database && move->to != is->users) {
+    if (notes->may_have_unseen_writes && move->to != is->users) {
         return RULING_LOSS_UNKNOWN;
     }
     if (!move->has_run) {
@@ -359,5 +369,6 @@ void notes_update(const struct situation *is, struct notes *ret) {
     ret->trial_ms = find_trial_ms(is);
     ret->certain_ms = find_certain_ms(is, ret);
     note_backoff(is, ret);
-    ret->loss_ms = find_loss_ms(is);
+    ret->may_have_unseen_writes = find_may_have_unseen_writes(is);
+    ret->loss_ms = find_loss_ms(is, ret);
 }

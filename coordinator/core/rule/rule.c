@@ -106,6 +106,7 @@ void rule_judge(const struct situation *situation, struct ruling *ret) {
                            .url_works = situation->url_works,
                            .url_outlives_database = situation->url_outlives_database,
                            .url_has_worked = notes.url_has_worked,
+                           .may_have_unseen_writes = notes.may_have_unseen_writes,
                            .trial_ms = notes.trial_ms,
                            .certain_ms = notes.certain_ms,
                            .retry_ms = notes.retry_ms,
@@ -136,7 +137,8 @@ uint32_t rule_choose(const struct situation *situation, enum reason lacks[REGION
 
 void rule_fit_to_level(const struct state *state, struct ruling *ruling) {
     if (!state_has(state, FEATURE_URL_EVIDENCE)) {
-        ruling->url_works = ruling->url_has_worked = ruling->url_outlives_database = false;
+        ruling->url_works = ruling->url_has_worked = false;
+        ruling->url_outlives_database = ruling->may_have_unseen_writes = false;
     }
     if (!state_has(state, FEATURE_OLD_PRIMARIES)) {
         ruling->has_old_primary = ruling->was_down_to_promote = false;

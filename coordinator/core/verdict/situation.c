@@ -96,10 +96,11 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
     if (!state_has(state, FEATURE_RULINGS) || !service_is_managed(s)) {
         return false;
     }
-    bool has_notes =
-        s->ruling.epoch != 0 || s->ruling.trial_ms != 0 || s->ruling.suspect_index != 0 ||
-        s->ruling.retry_ms != 0 || s->ruling.has_come_back || s->ruling.certain_ms != 0 ||
-        s->ruling.url_has_worked || s->ruling.url_outlives_database || s->ruling.loss_ms != 0;
+    bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
+                     s->ruling.suspect_index != 0 || s->ruling.retry_ms != 0 ||
+                     s->ruling.has_come_back || s->ruling.certain_ms != 0 ||
+                     s->ruling.url_has_worked || s->ruling.url_outlives_database ||
+                     s->ruling.may_have_unseen_writes || s->ruling.loss_ms != 0;
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const struct region_notes *notes = &s->ruling.regions[r];
         has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||

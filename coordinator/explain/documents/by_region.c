@@ -131,8 +131,8 @@ static void append_without_numbers(char *to, size_t size, const char *text) {
  * about different services. Normally the key is made from the concern's text, without its numbers.
  * But the text about an outage names a check, which differs between services. So the key for an
  * outage is made from fields of `row`, the service's row of `status`. */
-static void write_likeness(const json_t *concern, const json_t *row, bool url_works, char *key,
-                           size_t size) {
+static void write_likeness(const json_t *concern, const json_t *row, const struct service *s,
+                           char *key, size_t size) {
     const json_t *next = json_object_get(row, "next");
     const char *region = json_member_text(concern, "region");
     (void)snprintf(key, size, "%s|%s|%s|", json_member_text(concern, "word"),
@@ -144,10 +144,10 @@ static void write_likeness(const json_t *concern, const json_t *row, bool url_wo
     if (text_equal(json_member_text(next, "obstacle"), "no_quorum")) {
         return; /* without a quorum, the differences between services don't matter */
     }
-    (void)text_append(key, size, "%d|%s|%s|%s|%s|%s|%s|%s", url_works,
-                      json_member_text(row, "mode"), json_member_text(row, "state"),
-                      json_member_text(row, "target"), json_member_text(next, "action"),
-                      json_member_text(next, "obstacle"),
+    (void)text_append(key, size, "%d|%d|%s|%s|%s|%s|%s|%s|%s", outage_url_works(&s->outage),
+                      s->ruling.url_outlives_database, json_member_text(row, "mode"),
+                      json_member_text(row, "state"), json_member_text(row, "target"),
+                      json_member_text(next, "action"), json_member_text(next, "obstacle"),
                       json_member_text(json_object_get(row, "course"), "waits_for"),
                       json_member_text(json_object_get(row, "move"), "step"));
 }
@@ -182,8 +182,8 @@ static json_t *find_example(const struct facts *facts, const json_t *status, siz
     if (service == NONE_INDEX) {
         return NULL;
     }
-    write_likeness(concern, row_of(status, service),
-                   outage_url_works(&facts->state->services[service].outage), key, sizeof key);
+    write_likeness(concern, row_of(status, service), &facts->state->services[service], key,
+                   sizeof key);
     if (json_object_get(examples, key) == NULL) {
         document_set(examples, key, document_number(position));
     }

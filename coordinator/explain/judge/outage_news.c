@@ -367,7 +367,9 @@ static enum outage_url watch_url(const struct facts *facts, uint32_t service,
     facts_view_databases(facts, service, &databases);
     if (service_databases_have_died(&databases, s->active)) {
         bool is_tried = memory->bad_count > 0 || memory->good_count >= URL_GOOD_MIN;
-        return is_tried || noted != OUTAGE_URL_UNTRIED ? OUTAGE_URL_FAILS : noted;
+        bool waits = state_has(facts->state, FEATURE_URL_EVIDENCE) && !is_tried &&
+                     noted == OUTAGE_URL_UNTRIED;
+        return waits ? noted : OUTAGE_URL_FAILS;
     }
     uint64_t series_ms = memory->asked_ms - memory->since_ms;
     if (noted == OUTAGE_URL_UNTRIED) {

@@ -92,8 +92,8 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
     }
     bool is_down = outage_looks_down(facts, service, region);
     bool url_works = outage_url_works(&s->outage) || s->ruling.url_works;
-    if (is_down && !url_works) {
-        return s->ruling.url_outlives_database ? USERS_MAY_FAIL : USERS_SEEM_UNSERVED;
+    if (is_down && !url_works && !s->ruling.url_outlives_database) {
+        return USERS_SEEM_UNSERVED;
     }
     if (lacks_lease(facts, service, region)) {
         return has_lost_primary(s, region) ? USERS_CANNOT_WRITE : USERS_LACK_LEASE;
@@ -105,7 +105,7 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
         return USERS_MAY_FAIL;
     }
     if (is_down) {
-        return USERS_SEEM_SERVED;
+        return url_works ? USERS_SEEM_SERVED : USERS_MAY_FAIL;
     }
     if (served_find_facts(facts, service).result == SERVED_NO) {
         return USERS_MAY_FAIL;

@@ -258,7 +258,7 @@ RULE_MUTANTS = {
     ),
     "loss-of-the-decision": clause(
         "the history shows the loss that the decision expected, although the old primary took writes for longer",
-        edit("notes.c", "ret->loss_ms = find_loss_ms(is);", "(void)find_loss_ms(is);"),
+        edit("notes.c", "ret->loss_ms = find_loss_ms(is, ret);", "(void)find_loss_ms(is, ret);"),
         features="databases",
     ),
     # 4. Without a reason or a destination, the answer is the users' region.

@@ -97,7 +97,7 @@ static void draw_answer(struct sim *sim, const struct situation *is, struct rand
     ruling->retry_ms = ruling->certain_ms = ruling->trial_ms;
     ruling->has_come_back = ruling->url_works = ruling->has_old_primary = ruling->is_lost;
     ruling->url_has_worked = ruling->was_down_to_promote = ruling->is_lost;
-    ruling->url_outlives_database = ruling->is_lost;
+    ruling->url_outlives_database = ruling->may_have_unseen_writes = ruling->is_lost;
     ruling->loss_ms = ruling->turn_ms;
     for (uint32_t r = 0; r < regions; r++) {
         struct region_notes *notes = &ruling->regions[r];

@@ -107,6 +107,45 @@ TEST(test_a_cold_standby_must_pass_its_first_probes) {
     EXPECT(WEST, PREPARING, ERRORS);
 }
 
+/* The region dies in stages: first the nodes lose its database, and later its URL fails too. */
+TEST(test_writes_that_nobody_saw_are_remembered_for_the_whole_outage) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    const struct move_facts move = is.move;
+    is.move = (struct move_facts){.mover = MOVER_NONE};
+    is.url_outlives_database = true;
+    judge();
+    assert_int_equal(ruling.loss_ms, 0);
+    is.url_outlives_database = false;
+    judge();
+    is.move = move;
+    judge();
+    assert_int_equal(ruling.loss_ms, RULING_LOSS_UNKNOWN);
+}
+
+TEST(test_unseen_writes_are_forgotten_when_the_database_answers_again) {
+    begin_between_two(MOVER_NOCTUA, STANDING_DEAD);
+    const struct move_facts move = is.move;
+    is.move = (struct move_facts){.mover = MOVER_NONE};
+    is.url_outlives_database = true;
+    judge();
+    is.url_outlives_database = false;
+    is.url_works = true;
+    is.move = move;
+    judge();
+    assert_int_equal(ruling.loss_ms, 0);
+}
+
+TEST(test_a_database_that_the_runbook_silences_has_no_unseen_writes) {
+    begin_false_alarm();
+    is.move.has_run = true;
+    is.move.loss_ms = 500;
+    judge();
+    is.url_works = false;
+    is.url_outlives_database = true;
+    judge();
+    assert_int_equal(ruling.loss_ms, 500);
+}
+
 /* --- the fact --- */
 
 static struct situation read_facts(struct group *group) {
@@ -173,9 +212,13 @@ TEST(test_the_finding_ends_with_the_outage, PLAY) {
 }
 
 TEST(test_the_new_fields_of_a_ruling_wait_for_their_level, PLAY) {
-    const struct ruling too_new[] = {
-        {.url_works = true},       {.url_has_worked = true},      {.url_outlives_database = true},
-        {.has_old_primary = true}, {.was_down_to_promote = true}, {.loss_ms = 1}};
+    const struct ruling too_new[] = {{.url_works = true},
+                                     {.url_has_worked = true},
+                                     {.url_outlives_database = true},
+                                     {.may_have_unseen_writes = true},
+                                     {.has_old_primary = true},
+                                     {.was_down_to_promote = true},
+                                     {.loss_ms = 1}};
     group_use_level(5);
     struct group *group = play_open(0);
     for (size_t i = 0; i < ARRAY_LENGTH(too_new); i++) {

@@ -17,6 +17,7 @@
 static const struct database_reading primary = {
     .role = DATABASE_PRIMARY, .followers = 1u << WEST, .has_lag = true};
 static const struct database_reading unknown = {.role = DATABASE_UNKNOWN, .obstacle = "timeout"};
+static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
 
 static void watch_ledger(void) {
     open_with(WITH_RUNBOOK);
@@ -63,6 +64,15 @@ static bool has_choice(const char *text) {
     return has;
 }
 
+static void promote_west(void) {
+    group.database[EAST] = unknown;
+    begin_failover(east_down);
+    carry_on_until(STEP_BEFORE_SWITCH);
+    begin_step(STEP_BEFORE_SWITCH);
+    finish_runbook();
+    group.database[WEST].role = DATABASE_PRIMARY;
+}
+
 TEST(test_a_move_that_waits_because_the_url_works_names_the_override, SHOWN) {
     open_with(WITH_COPIES);
     group.url_works[EAST] = true;
@@ -102,6 +112,18 @@ TEST(test_a_page_says_that_the_url_works_although_the_database_is_silent, SHOWN)
     assert_int_equal(judge_users(), USERS_MAY_FAIL);
 }
 
+TEST(test_that_page_does_not_depend_on_the_order_of_the_regions, SHOWN) {
+    watch_ledger();
+    promote_west();
+    carry_on_until(STEP_KIND_COUNT);
+    group.database[EAST] = (struct database_reading){.role = DATABASE_STANDBY, .has_lag = true};
+    pass(all_up, 60);
+    group.database[WEST] = unknown;
+    group.url_works[WEST] = true;
+    pass(west_down, 3);
+    expect_page(ALARM_SUSPECT, "us-west-2 is down, and its database doesn't answer");
+}
+
 TEST(test_a_lag_that_cannot_be_measured_again_needs_a_person, SHOWN) {
     watch_ledger();
     group.database[WEST].lag_ms = 200;
@@ -118,15 +140,6 @@ TEST(test_a_lag_that_cannot_be_measured_again_needs_a_person, SHOWN) {
         page,
         "To accept that loss: noctuactl failover nocturnal --to us-west-2 --skip replication_lag");
     assert_false(has_choice("wait"));
-}
-
-static void promote_west(void) {
-    group.database[EAST] = unknown;
-    begin_failover(east_down);
-    carry_on_until(STEP_BEFORE_SWITCH);
-    begin_step(STEP_BEFORE_SWITCH);
-    finish_runbook();
-    group.database[WEST].role = DATABASE_PRIMARY;
 }
 
 static void return_as_primary(bool has_lag) {

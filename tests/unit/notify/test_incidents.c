@@ -217,12 +217,13 @@ TEST(a_regions_page_is_repeated_when_an_outage_gets_worse, set_up, tear_down) {
     assert_got("+approval_wanted/region:" EAST " ");
     scene.causes[2].news = scene.causes[4].news = 7;
     scene.causes[2].url_works = true;
+    scene.causes[3].may_lose_writes = true;
     pass(60000);
     assert_got("+approval_wanted/region:" EAST " ");
-    assert_string_equal(
-        last_text("summary"),
-        "test: 6 services: s5. Affected in " EAST ": s1, s2, s3, s4, "
-        "s5, s6. The public URL works for 1 of them; noctuactl approve --from " EAST);
+    assert_string_equal(last_text("summary"),
+                        "test: 6 services: s5. Affected in " EAST ": s1, s2, s3, s4, "
+                        "s5, s6. The public URL works for 1 of them. 1 of them may lose writes; "
+                        "noctuactl approve --from " EAST);
     assert_int_equal(last_service_count(), 6);
 }
 

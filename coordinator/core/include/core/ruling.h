@@ -104,19 +104,22 @@ struct ruling {
     /* Reasons that the person who ordered this switchover has accepted, as a mask of REASON_BIT
      * values. They don't hold the move up. */
     uint32_t waived;
-    /* The next six fields are set from feature level 6 on. The first three are the facts of the
+    /* The next seven fields are set from feature level 6 on. The first three are the facts of the
      * same names in struct situation, so that every node can tell people of them. */
     bool url_works, url_outlives_database, has_old_primary;
     /* `url_works` has been true since the users' region was last voted alive. The region's checks
      * may then be wrong, and may never show that it has recovered. */
     bool url_has_worked;
+    /* `url_outlives_database` has been true in this outage, before a move's runbook began, and the
+     * database hasn't answered since. */
+    bool may_have_unseen_writes;
     /* The move's destination has been voted down while its database was being promoted. Its error
      * rate may then count the probes of that time. */
     bool was_down_to_promote;
     /* The span of the watched databases' writes that the move may lose. It is measured when
      * `before_switch` begins, which may be long after the gates were read, and is 0 until then. It
      * grows while the old primary can take writes, at most to RULING_LOSS_UNKNOWN. It takes that
-     * value at any time of the move if the fact `url_outlives_database` holds. In a ruling
+     * value at any time of the move if `may_have_unseen_writes` is set. In a ruling
      * without a move, that value stands for `has_late_writers`, and corrects the last move's entry
      * in the history. */
     uint64_t loss_ms;

@@ -50,6 +50,7 @@ struct incident_cause {
     bool leads;             /* this node is the leader */
     bool is_hidden;         /* another alarm's page tells of changes of the outlook */
     bool url_works;         /* the service's `public_url` works, although its checks fail */
+    bool may_lose_writes;   /* its primary may only be cut off, and go on taking writes */
     bool is_region_empty;   /* as in struct concern */
     const char *line;
     size_t statement_length; /* of the part of `line` before its command */
