@@ -12,7 +12,9 @@
 #define LOOK_US (500 * SIM_MS)
 #define MONTH_LOOK_US (5 * SIM_SECOND)
 #define PATIENCE_US (60 * SIM_SECOND)
-#define PAGE_US (5 * SIM_SECOND)     /* from a reason to its page */
+#define PAGE_US (5 * SIM_SECOND) /* from a reason to its page */
+/* `two_primaries` waits for a second round of readings: two intervals and a timeout. */
+#define SECOND_READING_US (5 * SIM_SECOND)
 #define REQUEST_US (30 * SIM_SECOND) /* a request that was lost, and the pause before the next */
 #define SET_US (60 * SIM_SECOND)     /* elections, as in last_failure.c */
 #define INSPECTION_US (15 * SIM_SECOND + REQUEST_US) /* `inspect.every`, and a read */
@@ -468,8 +470,9 @@ static void judge_store(const struct look *look) {
     if (!is_wrong || is_paged || moves) {
         look->kept->store_us = sim->now_us;
     }
+    uint64_t reading_us = database_is_watched(sim) ? SECOND_READING_US : 0;
     if (smaller(since(look, look->kept->store_us), truth_observed_us(sim, NONE_INDEX)) >
-        PAGE_US + 20 * sim->disk_most_us) {
+        reading_us + PAGE_US + 20 * sim->disk_most_us) {
         sim_broken(sim, STORE_TOLD, "%s is active in %s, and its store is writable in%s%s%s%s",
                    service->name, world_regions[service->active], writable == 0 ? " no region" : "",
                    (writable & 1) != 0 ? " us-east-1" : "", (writable & 2) != 0 ? " us-west-2" : "",
