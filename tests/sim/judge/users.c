@@ -467,7 +467,9 @@ static void judge_store(const struct look *look) {
                  !(service->execution.is_ruled && judged_has_switched(&service->execution));
     sim->users.counts.sights[SIGHT_STORE_PAGED] += is_paged && !look->kept->is_store_paged;
     look->kept->is_store_paged = is_paged;
-    if (!is_wrong || is_paged || moves) {
+    /* No node can read the active region's store then. Invariant 30 demands a page anyway. */
+    bool is_unread = database_is_watched(sim) && !judge_is_up(sim, service->active);
+    if (!is_wrong || is_paged || moves || is_unread) {
         look->kept->store_us = sim->now_us;
     }
     uint64_t reading_us = database_is_watched(sim) ? SECOND_READING_US : 0;

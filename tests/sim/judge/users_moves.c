@@ -163,13 +163,14 @@ static uint64_t step_within_us(const struct moment *m) {
     return STEP_US + 20 * m->sim->disk_most_us;
 }
 
-/* No region's health holds a run that has begun. A new leader waits for the nodes' reports before
+/* No region's health holds a run that has begun, but users' writes to an old primary that has
+ * returned do. A new leader waits for the nodes' reports before
  * it chooses a node for a program. */
 static void judge_idle_run(const struct moment *m, uint64_t look_us) {
     const struct run *run = judged_find_run_of_move(m->state, m->s);
     bool is_idle = run != NULL && run->phase == RUN_OPEN &&
                    run->steps[run->step].phase == RUN_STEP_WAITING && !is_paused(m) &&
-                   !may_await_program(m) &&
+                   !may_await_program(m) && !before_switch_spares_writes(m->state, run) &&
                    truth_observed_us(m->sim, NONE_INDEX) > REPORT_EXPIRE_MS * SIM_MS;
     m->move->run_idle_us = is_idle ? m->move->run_idle_us + look_us : 0;
     /* A person's retry of a step `scale` waits until the earlier request has ended. */
