@@ -44,19 +44,25 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
     concern->news = 2 * wanted + may_turn; /* an open page is sent again if its advice changes */
     struct decision decision;
     bool has_way_back = move_has_way_back(s) && decision_find(facts, service, &decision);
-    /* The choice comes first, because a person who has stopped the old primary can't go back. */
-    bool must_choose = has_way_back && wanted == s->execution.to;
-    concern_say(
-        concern->text, "%s has a second primary in %s. %s the one in %s, %s. %s", spec->name,
-        region_name(facts->state, (uint32_t)__builtin_ctz(others)),
-        must_choose ? "If DNS can't follow, go back with the command that follows, and lose the "
-                      "new region's writes. Otherwise keep"
-                    : "Keep",
-        region_name(facts->state, wanted), why,
-        may_turn ? "But the move may still turn around, so stop neither before the move has ended"
-                 : "Stop the other's writes, and save what only it has before you make it follow");
+    const char *there = region_name(facts->state, wanted);
+    concern_say(concern->text, "%s has a second primary in %s. ", spec->name,
+                region_name(facts->state, (uint32_t)__builtin_ctz(others)));
+    if (has_way_back && wanted == s->execution.to) {
+        /* Each order follows its condition: nobody can go back to a primary that was stopped. */
+        concern_say(concern->text,
+                    "If DNS can be changed, keep the one in %s, %s, and stop the other's writes. "
+                    "If DNS can't be changed, stop nothing, but go back, and lose the new region's "
+                    "writes",
+                    there, why);
+    } else {
+        concern_say(
+            concern->text, "Keep the one in %s, %s. %s%s", there, why,
+            may_turn
+                ? "But the move may still turn around, so stop neither before the move has ended"
+                : "Stop the other's writes, and save what only it has before you make it follow",
+            has_way_back ? ". A failover takes the service back" : "");
+    }
     if (has_way_back) {
-        concern_say(concern->text, "%s", must_choose ? "" : ". A failover takes the service back");
         concern_advise(concern, decision.command);
     } else if (wanted == s->active) {
         (void)databases_advise_way_back(facts, service, concern->command);

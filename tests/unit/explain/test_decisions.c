@@ -30,8 +30,10 @@ static void watch_ledger(void) {
 }
 
 static char page[2 * CONCERN_TEXT_SIZE];
+static uint64_t page_news;
 
 static void keep_page(void *context, const struct concern *concern) {
+    page_news = concern->news;
     (void)concern_line(context, concern, page, sizeof page);
 }
 
@@ -112,6 +114,23 @@ TEST(test_a_page_says_that_the_url_works_although_the_database_is_silent, SHOWN)
     assert_int_equal(judge_users(), USERS_MAY_FAIL);
 }
 
+TEST(test_a_late_warning_of_unseen_writes_repeats_the_page_once, SHOWN) {
+    watch_ledger();
+    group.database[EAST] = unknown;
+    pass(east_down, 3);
+    expect_page(ALARM_SUSPECT, "us-east-1 is down");
+    uint64_t first_news = page_news;
+    group.url_works[EAST] = true;
+    pass(east_down, 1);
+    expect_page(ALARM_SUSPECT, "a failover loses them");
+    uint64_t second_news = page_news;
+    assert_int_not_equal(second_news, first_news);
+    group.url_works[EAST] = false;
+    pass(east_down, 1);
+    expect_page(ALARM_SUSPECT, "us-east-1 is down");
+    assert_int_equal(page_news, second_news);
+}
+
 TEST(test_that_page_does_not_depend_on_the_order_of_the_regions, SHOWN) {
     watch_ledger();
     promote_west();
@@ -154,11 +173,10 @@ TEST(test_every_page_names_the_way_back_after_the_switch, SHOWN) {
     carry_on_until(STEP_DNS);
     return_as_primary(false);
     stalled_ms = 60000;
-    expect_page(
-        ALARM_TWO_PRIMARIES,
-        "If DNS can't follow, go back with the command that follows, and lose the new region's "
-        "writes. Otherwise keep the one in us-west-2, where the service is moving");
-    expect_part(page, GO_BACK);
+    expect_page(ALARM_TWO_PRIMARIES, "If DNS can be changed, keep the one in us-west-2, where the "
+                                     "service is moving, and stop the other's writes");
+    expect_part(page, "If DNS can't be changed, stop nothing, but go back, and lose the new "
+                      "region's writes; " GO_BACK);
     expect_page(ALARM_MOVE_STOPPED, GO_BACK);
     explain();
     expect_text("choices.0", "go back, and lose what the new region has written: " GO_BACK);

@@ -444,11 +444,32 @@ TEST(test_a_wrong_check_is_no_outage_until_the_url_fails_too, SHOWN) {
     expect_text("concerns.0.word", "BLOCKED"); /* the veto no longer silences the outage */
 }
 
-TEST(test_the_url_says_nothing_once_a_watched_database_has_died, SHOWN) {
+static void watch_ledger(enum database_role in_east) {
     group.state->spec.services[0].databases[0] =
         (struct spec_database){"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
     group.state->spec.services[0].database_count = 1;
-    group.database[EAST] = (struct database_reading){.role = DATABASE_PRIMARY};
+    group.database[EAST] = (struct database_reading){.role = in_east};
+}
+
+/* The first page waits while the outage's record says OUTAGE_URL_UNTRIED. */
+TEST(test_the_url_is_tried_although_the_database_is_silent, SHOWN) {
+    watch_ledger(DATABASE_UNKNOWN);
+    lose_east(ANSWERS_OFF);
+    request_for(2, SERVED_YES);
+    assert_int_equal(open_one()->notes.url, OUTAGE_URL_UNTRIED);
+    request_for(1, SERVED_YES);
+    assert_int_equal(open_one()->notes.url, OUTAGE_URL_FAILS);
+}
+
+TEST(test_one_failed_request_ends_the_wait_for_the_url, SHOWN) {
+    watch_ledger(DATABASE_UNKNOWN);
+    lose_east(ANSWERS_OFF);
+    request_for(1, SERVED_NO);
+    assert_int_equal(open_one()->notes.url, OUTAGE_URL_FAILS);
+}
+
+TEST(test_the_url_says_nothing_once_a_watched_database_has_died, SHOWN) {
+    watch_ledger(DATABASE_PRIMARY);
     lose_east(ANSWERS_OFF);
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
     request_for(40, SERVED_YES);
