@@ -82,6 +82,17 @@ bool service_databases_have_died(const struct service_databases *databases, uint
     return has;
 }
 
+bool service_databases_are_silent(const struct service_databases *databases, uint32_t region) {
+    for (uint32_t d = 0; d < databases->count; d++) {
+        const struct service_database *database = &databases->each[d];
+        if (database->kind == DATABASE_KIND_WATCHED &&
+            database->regions[region].role == DATABASE_UNKNOWN) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint64_t service_databases_loss_ms(const struct service_databases *databases, uint32_t region) {
     uint64_t most_ms = 0;
     for (uint32_t d = 0; d < databases->count; d++) {

@@ -31,6 +31,13 @@ static struct move *find_in_history(struct state *state, const struct service *s
     return NULL;
 }
 
+/* Whether `public_url` was the last sign of life of the users' region, and has now failed too. A
+ * person who has vetoed the failover because the URL worked must be paged again. */
+static bool has_url_followed_database(const struct ruling *old, const struct ruling *new) {
+    return old->url_outlives_database &&
+           !new->url_outlives_database &&new->may_have_unseen_writes &&new->epoch == 0;
+}
+
 enum core_error apply_ruling(struct apply *a) {
     const struct command_ruling *c = &a->command->ruling;
     struct state *state = a->state;
@@ -63,6 +70,9 @@ enum core_error apply_ruling(struct apply *a) {
     if (c->ruling.to != s->ruling.to || (c->ruling.is_lost && !s->ruling.is_lost) ||
         (s->ruling.reason == REASON_ERRORS && c->ruling.reason != REASON_ERRORS)) {
         s->execution.is_turn_rejected = false; /* the person has answered another question */
+    }
+    if (has_url_followed_database(&s->ruling, &c->ruling)) {
+        outage_note_worse(a, c->service);
     }
     s->ruling = c->ruling;
     if (s->ruling.url_has_worked) {

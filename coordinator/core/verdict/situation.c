@@ -282,36 +282,32 @@ static bool has_role(const struct reading *r, uint32_t region, enum database_rol
     return has;
 }
 
-/* Whether `public_url` works in a region that isn't voted alive. The region's own nodes don't
- * count, because they may reach an address that no user can reach. While no other node has
- * reported, as just after an election, the last ruling's finding stands. */
-static bool does_url_answer(const struct reading *r, uint32_t region) {
-    if (standing_is_alive(standing_by_votes(r->state, r->service, region))) {
-        return false;
+/* Fills in the facts `url_works` and `url_outlives_database`, for a users' region that isn't voted
+ * alive. The region's own nodes don't count, because they may reach an address that no user can
+ * reach. While no other node has reported, as just after an election, the last ruling's findings
+ * stand. */
+static void read_url(const struct reading *r, struct situation *is) {
+    if (standing_is_alive(standing_by_votes(r->state, r->service, is->users))) {
+        return;
     }
-    bool has_report = false, works = false;
+    bool has_report = false, answers = false;
     for (uint32_t n = 0; n < r->state->node_count; n++) {
         uint64_t late_ms;
         const struct report *report = policy_current_report(r->state, r->input, n, &late_ms);
         if (report != NULL &&
-            !text_equal(r->state->nodes[n].region, region_name(r->state, region))) {
+            !text_equal(r->state->nodes[n].region, region_name(r->state, is->users))) {
             has_report = true;
-            works = works || report->opinions[r->service][region].url_works;
+            answers = answers || report->opinions[r->service][is->users].url_works;
         }
     }
-    return has_report ? works : r->s->ruling.url_works;
-}
-
-/* Fills in the facts `url_works` and `url_outlives_database`. */
-static void read_url(const struct reading *r, struct situation *is) {
-    bool answers = does_url_answer(r, is->users);
-    is->url_works = answers && !service_databases_have_died(&r->databases, is->users);
-    for (uint32_t d = 0; d < r->databases.count && answers; d++) {
-        const struct service_database *database = &r->databases.each[d];
-        if (database->kind == DATABASE_KIND_WATCHED &&
-            database->regions[is->users].role == DATABASE_UNKNOWN) {
-            is->url_outlives_database = true;
-        }
+    bool has_died = service_databases_have_died(&r->databases, is->users);
+    if (has_report) {
+        is->url_works = answers && !has_died;
+        is->url_outlives_database =
+            answers && service_databases_are_silent(&r->databases, is->users);
+    } else {
+        is->url_works = r->s->ruling.url_works && !has_died;
+        is->url_outlives_database = r->s->ruling.url_outlives_database;
     }
 }
 

@@ -78,19 +78,23 @@ static void begin_outage_texts(const struct facts *facts, const struct outage *o
     outage_say_down(facts, outage, concern->sentence);
     const struct service *s = &facts->state->services[outage->service];
     uint32_t judged = s->ruling.epoch != 0 ? s->ruling.users : s->active;
+    bool has_doubt = s->ruling.url_outlives_database || s->ruling.may_have_unseen_writes;
     if (outage_url_works(&s->outage) && !outage->is_alone && !outage->of_errors) {
         concern_say(concern->text, ", but the public URL works");
         concern_say(concern->sentence, " by its checks, but the public URL works");
-    } else if (s->ruling.url_outlives_database && !outage->is_alone && outage->region == judged) {
-        const char *doubt = ", and its database doesn't answer, but the public URL works. If the "
-                            "database still takes writes, a failover loses them";
+    } else if (has_doubt && !outage->is_alone && outage->region == judged) {
+        const char *doubt = s->ruling.url_outlives_database
+                                ? ", and its database doesn't answer, but the public URL works. If "
+                                  "the database still takes writes, a failover loses them"
+                                : ", and its database may have taken writes that a failover loses";
         concern_say(concern->text, "%s", doubt);
         concern_say(concern->sentence, "%s", doubt);
     }
     /* An open page is sent again if errors turn into a death, if `public_url` stops working, or if
      * a failover may lose writes that no node has seen. */
+    bool warns_of_writes = s->ruling.may_have_unseen_writes && !outage_url_works(&s->outage);
     concern->news = s->outage.worse_index + (s->outage.notes.url == OUTAGE_URL_UNKNOWN) +
-                    (s->ruling.may_have_unseen_writes ? 2 : 0);
+                    (warns_of_writes ? 2 : 0);
     uint32_t users = course_users_region(s);
     /* If the users are in a different region than the one that is down, say so. But say it only
      * during a move, or while the service is half-moved. At other times Noctua can't be sure where
@@ -410,6 +414,10 @@ bool concern_move_soon(const struct facts *facts, uint32_t service, struct conce
     held_move_say(state, &move, concern->text);
     if (outage_url_works(&state->services[service].outage)) {
         concern_say(concern->text, ", although the public URL works");
+    } else if (state->services[service].ruling.may_have_unseen_writes) {
+        concern_say(concern->text,
+                    ", although %s's database may have taken writes that a failover loses",
+                    region_name(state, move.from));
     }
     concern_advise(concern, move.is_open ? ADVICE(pause, name) : ADVICE(veto, name));
     concern_say(concern->sentence, "%s: ", name);

@@ -368,7 +368,8 @@ static enum outage_url watch_url(const struct facts *facts, uint32_t service,
     if (service_databases_have_died(&databases, s->active)) {
         bool is_tried = memory->bad_count > 0 || memory->good_count >= URL_GOOD_MIN;
         bool waits = state_has(facts->state, FEATURE_URL_EVIDENCE) && !is_tried &&
-                     noted == OUTAGE_URL_UNTRIED;
+                     noted == OUTAGE_URL_UNTRIED &&
+                     service_databases_are_silent(&databases, s->active);
         return waits ? noted : OUTAGE_URL_FAILS;
     }
     uint64_t series_ms = memory->asked_ms - memory->since_ms;

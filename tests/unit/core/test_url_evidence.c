@@ -187,6 +187,42 @@ TEST(test_a_new_leader_without_reports_keeps_the_last_finding, PLAY) {
     assert_false(read_facts(group).url_works);
 }
 
+static struct group *open_hidden_primary(void) {
+    struct group *group = open_false_alarm();
+    struct spec_service *spec = &group->state->spec.services[0];
+    spec->databases[spec->database_count++] =
+        (struct spec_database){"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
+    group->database[EAST].role = DATABASE_UNKNOWN;
+    assert_false(play_lead(group, 1));
+    return group;
+}
+
+TEST(test_a_new_leader_without_reports_keeps_the_doubt_about_the_database, PLAY) {
+    struct group *group = open_hidden_primary();
+    memset(group->input.reports, 0, sizeof group->input.reports);
+    assert_true(read_facts(group).url_outlives_database);
+    assert_false(read_facts(group).url_works);
+}
+
+TEST(test_the_outage_gets_worse_if_the_url_fails_after_the_database, PLAY) {
+    struct group *group = open_hidden_primary();
+    uint64_t before = group_service(group)->outage.worse_index;
+    assert_false(play_lead(group, 1));
+    assert_int_equal(group_service(group)->outage.worse_index, before);
+    group->url_works[EAST] = false;
+    assert_false(play_lead(group, 1));
+    assert_true(group_service(group)->outage.worse_index > before);
+}
+
+TEST(test_the_outage_gets_no_worse_if_the_database_answers_again, PLAY) {
+    struct group *group = open_hidden_primary();
+    uint64_t before = group_service(group)->outage.worse_index;
+    group->database[EAST].role = DATABASE_PRIMARY;
+    assert_false(play_lead(group, 1));
+    assert_false(group_service(group)->ruling.url_outlives_database);
+    assert_int_equal(group_service(group)->outage.worse_index, before);
+}
+
 TEST(test_the_url_counts_only_while_the_database_answers, PLAY) {
     struct group *group = open_false_alarm();
     struct spec_service *spec = &group->state->spec.services[0];

@@ -43,11 +43,15 @@ static void expect_part(const char *text, const char *part) {
     }
 }
 
-static void expect_page(enum alarm alarm, const char *part) {
+static void find_page(enum alarm alarm) {
     struct facts facts;
     page[0] = '\0';
     look(&facts, LEADER_PLACE);
     concerns_of_alarms(&facts, ALARM_BIT(alarm), keep_page, &facts);
+}
+
+static void expect_page(enum alarm alarm, const char *part) {
+    find_page(alarm);
     expect_part(page, part);
 }
 
@@ -64,6 +68,13 @@ static bool has_choice(const char *text) {
         has = has || text_equal(json_string_value(json_array_get(at("choices"), i)), text);
     }
     return has;
+}
+
+static void hide_primary(void) {
+    watch_ledger();
+    group.database[EAST] = unknown;
+    group.url_works[EAST] = true;
+    pass(east_down, 3);
 }
 
 static void promote_west(void) {
@@ -114,7 +125,7 @@ TEST(test_a_page_says_that_the_url_works_although_the_database_is_silent, SHOWN)
     assert_int_equal(judge_users(), USERS_MAY_FAIL);
 }
 
-TEST(test_a_late_warning_of_unseen_writes_repeats_the_page_once, SHOWN) {
+TEST(test_a_late_warning_of_unseen_writes_repeats_the_page, SHOWN) {
     watch_ledger();
     group.database[EAST] = unknown;
     pass(east_down, 3);
@@ -123,12 +134,33 @@ TEST(test_a_late_warning_of_unseen_writes_repeats_the_page_once, SHOWN) {
     group.url_works[EAST] = true;
     pass(east_down, 1);
     expect_page(ALARM_SUSPECT, "a failover loses them");
-    uint64_t second_news = page_news;
-    assert_int_not_equal(second_news, first_news);
+    assert_true(page_news > first_news);
+}
+
+/* The ruling and the outage's record change in two log entries. */
+TEST(test_the_page_is_not_repeated_before_it_has_the_warning, SHOWN) {
+    hide_primary();
+    group.state->services[0].outage.notes.url = OUTAGE_URL_WORKS;
+    expect_page(ALARM_SUSPECT, "by its checks, but the public URL works");
+    assert_int_equal(page_news, 0);
+}
+
+TEST(test_a_veto_for_a_hidden_primary_is_no_answer_to_a_failing_url, SHOWN) {
+    hide_primary();
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    pass(east_down, 60);
+    find_page(ALARM_BLOCKED);
+    assert_string_equal(page, "");
     group.url_works[EAST] = false;
-    pass(east_down, 1);
-    expect_page(ALARM_SUSPECT, "us-east-1 is down");
-    assert_int_equal(page_news, second_news);
+    pass(east_down, 2);
+    expect_page(ALARM_BLOCKED, "its database may have taken writes that a failover loses");
+}
+
+TEST(test_the_end_of_a_veto_warns_of_unseen_writes, SHOWN) {
+    hide_primary();
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 20000), CORE_OK);
+    pass(east_down, 2);
+    expect_page(ALARM_MOVE_SOON, "may have taken writes that a failover loses");
 }
 
 TEST(test_that_page_does_not_depend_on_the_order_of_the_regions, SHOWN) {

@@ -468,6 +468,14 @@ TEST(test_one_failed_request_ends_the_wait_for_the_url, SHOWN) {
     assert_int_equal(open_one()->notes.url, OUTAGE_URL_FAILS);
 }
 
+TEST(test_the_url_is_not_awaited_if_the_database_is_known_to_be_dead, SHOWN) {
+    watch_ledger(DATABASE_CHANGING);
+    (void)TEXT_COPY(group.database[EAST].obstacle, "stopped");
+    lose_east(ANSWERS_OFF);
+    request_for(1, SERVED_YES);
+    assert_int_equal(open_one()->notes.url, OUTAGE_URL_FAILS);
+}
+
 TEST(test_the_url_says_nothing_once_a_watched_database_has_died, SHOWN) {
     watch_ledger(DATABASE_PRIMARY);
     lose_east(ANSWERS_OFF);

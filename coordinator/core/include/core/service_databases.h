@@ -43,6 +43,9 @@ void service_databases_read(const struct state *state, const struct policy_input
 
 /* Whether a watched database in the region has stopped answering. */
 bool service_databases_have_died(const struct service_databases *databases, uint32_t region);
+/* Whether a watched database in the region can't be read at all, so that it may be dead or only cut
+ * off. */
+bool service_databases_are_silent(const struct service_databases *databases, uint32_t region);
 /* Returns the span of the watched databases' writes that a promotion of the region would lose now,
  * or UINT64_MAX if a lag is unknown. */
 uint64_t service_databases_loss_ms(const struct service_databases *databases, uint32_t region);
