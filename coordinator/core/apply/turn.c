@@ -32,10 +32,15 @@ static struct move *find_in_history(struct state *state, const struct service *s
 }
 
 /* Whether `public_url` was the last sign of life of the users' region, and has now failed too. A
- * person who has vetoed the failover because the URL worked must be paged again. */
-static bool has_url_followed_database(const struct ruling *old, const struct ruling *new) {
-    return old->url_outlives_database &&
-           !new->url_outlives_database &&new->may_have_unseen_writes &&new->epoch == 0;
+ * person who has vetoed the failover because the URL worked must be paged again. So that a flapping
+ * URL doesn't page without end, only its first failure counts, and the first after each answer. */
+static bool has_outage_become_worse(const struct state *state, const struct service *s,
+                                    const struct ruling *next) {
+    bool has_url_failed = s->ruling.url_outlives_database && !next->url_outlives_database &&
+                          next->may_have_unseen_writes && next->epoch == 0;
+    bool is_answered = (s->suspect.open && s->suspect.rejected) ||
+                       state_has_persons_veto_after(state, s->name, s->outage.worse_index, 0);
+    return has_url_failed && (s->outage.worse_index == 0 || is_answered);
 }
 
 enum core_error apply_ruling(struct apply *a) {
@@ -71,7 +76,7 @@ enum core_error apply_ruling(struct apply *a) {
         (s->ruling.reason == REASON_ERRORS && c->ruling.reason != REASON_ERRORS)) {
         s->execution.is_turn_rejected = false; /* the person has answered another question */
     }
-    if (has_url_followed_database(&s->ruling, &c->ruling)) {
+    if (has_outage_become_worse(state, s, &c->ruling)) {
         outage_note_worse(a, c->service);
     }
     s->ruling = c->ruling;

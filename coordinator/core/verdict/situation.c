@@ -303,8 +303,10 @@ static void read_url(const struct reading *r, struct situation *is) {
     bool has_died = service_databases_have_died(&r->databases, is->users);
     if (has_report) {
         is->url_works = answers && !has_died;
-        is->url_outlives_database =
-            answers && service_databases_are_silent(&r->databases, is->users);
+        /* A silent database that starts again reads as dead for a while. */
+        bool is_missing = service_databases_are_silent(&r->databases, is->users) ||
+                          (has_died && r->s->ruling.url_outlives_database);
+        is->url_outlives_database = answers && is_missing;
     } else {
         is->url_works = r->s->ruling.url_works && !has_died;
         is->url_outlives_database = r->s->ruling.url_outlives_database;

@@ -204,23 +204,43 @@ TEST(test_a_new_leader_without_reports_keeps_the_doubt_about_the_database, PLAY)
     assert_false(read_facts(group).url_works);
 }
 
-TEST(test_the_outage_gets_worse_if_the_url_fails_after_the_database, PLAY) {
-    struct group *group = open_hidden_primary();
+static bool gets_worse_with_url(struct group *group, bool works) {
     uint64_t before = group_service(group)->outage.worse_index;
+    group->url_works[EAST] = works;
     assert_false(play_lead(group, 1));
-    assert_int_equal(group_service(group)->outage.worse_index, before);
-    group->url_works[EAST] = false;
-    assert_false(play_lead(group, 1));
-    assert_true(group_service(group)->outage.worse_index > before);
+    return group_service(group)->outage.worse_index > before;
 }
 
-TEST(test_the_outage_gets_no_worse_if_the_database_answers_again, PLAY) {
+TEST(test_the_outage_gets_worse_if_the_url_fails_after_the_database, PLAY) {
     struct group *group = open_hidden_primary();
-    uint64_t before = group_service(group)->outage.worse_index;
-    group->database[EAST].role = DATABASE_PRIMARY;
-    assert_false(play_lead(group, 1));
+    assert_false(gets_worse_with_url(group, true));
+    assert_true(gets_worse_with_url(group, false));
+}
+
+TEST(test_a_flapping_url_makes_the_outage_worse_once_for_each_answer, PLAY) {
+    struct group *group = open_hidden_primary();
+    assert_true(gets_worse_with_url(group, false));
+    assert_false(gets_worse_with_url(group, true));
+    assert_false(gets_worse_with_url(group, false));
+    assert_false(gets_worse_with_url(group, true));
+    group_service(group)->suspect.rejected = true;
+    assert_true(gets_worse_with_url(group, false));
+    assert_false(group_service(group)->suspect.rejected);
+    assert_false(gets_worse_with_url(group, true));
+    assert_int_equal(group_override(group, OVERRIDE_VETO, "", 0), CORE_OK);
+    assert_true(gets_worse_with_url(group, false));
+    assert_false(gets_worse_with_url(group, true));
+    assert_false(gets_worse_with_url(group, false));
+}
+
+TEST(test_the_outage_gets_no_worse_while_the_database_starts_again, PLAY) {
+    struct group *group = open_hidden_primary();
+    group->database[EAST] =
+        (struct database_reading){.role = DATABASE_CHANGING, .obstacle = "stopped"};
+    assert_false(gets_worse_with_url(group, true));
+    group->database[EAST] = (struct database_reading){.role = DATABASE_PRIMARY};
+    assert_false(gets_worse_with_url(group, true));
     assert_false(group_service(group)->ruling.url_outlives_database);
-    assert_int_equal(group_service(group)->outage.worse_index, before);
 }
 
 TEST(test_the_url_counts_only_while_the_database_answers, PLAY) {
