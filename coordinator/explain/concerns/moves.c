@@ -10,6 +10,7 @@
 #include "core/pending.h"
 #include "explain/concern.h"
 #include "explain/target_advice.h"
+#include "explain/databases.h"
 #include "explain/decision.h"
 #include "explain/dns.h"
 #include "explain/course.h"
@@ -18,6 +19,7 @@
 #include "explain/ending.h"
 #include "explain/operation.h"
 #include "explain/outage.h"
+#include "explain/past.h"
 #include "explain/promises.h"
 
 /* How long a DNS step may wait for an accepted change to reach all of the zone's name servers.
@@ -242,6 +244,12 @@ static bool has_left_dead_region(const struct facts *facts, uint32_t service) {
            outage_looks_down(facts, service, execution->from);
 }
 
+static bool has_unknown_loss(const struct state *state, const struct service *s) {
+    const struct move *move = past_find_move(state, s->name, s->execution.epoch);
+    uint64_t lost_ms;
+    return move != NULL && databases_may_have_lost(move, &lost_ms) && lost_ms == UINT64_MAX;
+}
+
 /* A failover out of a region whose public URL works waits for a destination that is fully ready.
  * The application may be dead all the same, so the first page says how to end that wait. */
 static void offer_to_hurry(const struct facts *facts, uint32_t service, struct concern *concern) {
@@ -283,6 +291,10 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
         concern->sentence[0] = '\0';
         concern_say(concern->sentence, "%s has failed over to %s, and %s is still down", s->name,
                     to, from);
+        if (has_unknown_loss(facts->state, s)) {
+            concern_say(concern->sentence,
+                        ". The failover may have lost an unknown amount of writes");
+        }
         concern_advise_maintenance(facts, service, execution->from, concern);
         concern_offer(concern, "So that this outage doesn't wake you again", concern->command);
         concern_begin_page(concern);

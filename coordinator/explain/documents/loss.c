@@ -131,6 +131,8 @@ json_t *document_loss(const struct facts *facts, const struct move_preview *prev
     json_t *loss = loss_of_set(facts, preview);
     uint64_t span_ms;
     if (databases_may_lose(preview->kind, preview->gates, &span_ms)) {
+        span_ms =
+            databases_may_hide_writes(facts, preview->service, preview->to) ? UINT64_MAX : span_ms;
         loss = loss != NULL ? loss : json_object();
         document_set(loss, "acked", document_bool(true));
         add_span(loss, "text", "lag_ms", span_ms, " of acknowledged writes");

@@ -5,6 +5,7 @@
 
 #include "base/advice.h"
 #include "config/rds_command.h"
+#include "core/move.h"
 #include "core/pending.h"
 #include "explain/group.h"
 
@@ -168,6 +169,11 @@ bool databases_may_lose(enum execution_kind kind, const struct gate_reading gate
     }
     *ret_ms = database_loss_ms(lag);
     return true;
+}
+
+bool databases_may_hide_writes(const struct facts *facts, uint32_t service, uint32_t to) {
+    const struct service *s = &facts->state->services[service];
+    return s->ruling.may_have_unseen_writes && to != move_users_region(s);
 }
 
 bool databases_may_have_lost(const struct move *move, uint64_t *ret_ms) {

@@ -58,8 +58,10 @@ static bool is_unmeasurable(const struct service_database *database, uint32_t ac
            database->regions[to].lag.result == GATE_FAIL;
 }
 
-static void say_last_lag(const struct service_databases *databases, uint32_t database, uint32_t to,
-                         const char *there, char text[CONCERN_TEXT_SIZE]) {
+static void say_last_lag(const struct facts *facts, uint32_t service,
+                         const struct service_databases *databases, uint32_t database, uint32_t to,
+                         char text[CONCERN_TEXT_SIZE]) {
+    const char *there = region_name(facts->state, to);
     uint64_t loss_ms = service_databases_loss_ms(databases, to);
     concern_say(text, "unless %s returns, a person must decide: ", databases->each[database].name);
     if (loss_ms == UINT64_MAX) {
@@ -67,10 +69,14 @@ static void say_last_lag(const struct service_databases *databases, uint32_t dat
                     there);
         return;
     }
-    const uint64_t rounded_up_ms = loss_ms + 999;
-    concern_say(text, "the last lag in %s was %s, and a failover may lose up to %s of writes",
-                there, DURATION_OF(databases->each[database].regions[to].lag.value),
-                DURATION_OF(rounded_up_ms));
+    concern_say(text, "the last lag in %s was %s, and a failover may lose ", there,
+                DURATION_OF(databases->each[database].regions[to].lag.value));
+    if (databases_may_hide_writes(facts, service, to)) {
+        concern_say(text, "any amount of writes");
+    } else {
+        const uint64_t rounded_up_ms = loss_ms + 999;
+        concern_say(text, "up to %s of writes", DURATION_OF(rounded_up_ms));
+    }
 }
 
 /* Returns the standby that only its unmeasurable lag rules out, or NONE_INDEX. */
@@ -85,7 +91,7 @@ static uint32_t find_unmeasured_standby(const struct facts *facts, uint32_t serv
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         for (uint32_t d = 0; s->ruling.regions[r].lack == REASON_LAG && d < databases.count; d++) {
             if (is_unmeasurable(&databases.each[d], s->active, r)) {
-                say_last_lag(&databases, d, r, region_name(facts->state, r), why);
+                say_last_lag(facts, service, &databases, d, r, why);
                 return r;
             }
         }

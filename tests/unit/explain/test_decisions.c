@@ -193,6 +193,41 @@ TEST(test_a_lag_that_cannot_be_measured_again_needs_a_person, SHOWN) {
     assert_false(has_choice("wait"));
 }
 
+TEST(test_no_lag_bounds_the_loss_of_a_hidden_primary, SHOWN) {
+    watch_ledger();
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
+    group.database[EAST] = unknown;
+    pass(east_down, 60);
+    explain();
+    expect_part(json_string_value(at("loss.text")), "up to ");
+    group.url_works[EAST] = true;
+    pass(east_down, 2);
+    group.url_works[EAST] = false;
+    pass(east_down, 2);
+    explain();
+    expect_text("loss.text", "an unknown amount of acknowledged writes");
+}
+
+TEST(test_the_decision_about_a_hidden_primary_names_no_bound, SHOWN) {
+    watch_ledger();
+    group.database[WEST].lag_ms = 200;
+    group.database[WEST].lag_age_ms = 41000;
+    group.database[EAST] = unknown;
+    group.url_works[EAST] = true;
+    pass(east_down, 60);
+    expect_page(ALARM_BLOCKED, "a person must decide: the last lag in us-west-2 was 200ms, and a "
+                               "failover may lose any amount of writes");
+}
+
+TEST(test_the_last_page_of_a_failover_names_an_unknown_loss, SHOWN) {
+    hide_primary();
+    promote_west();
+    pass(east_down, 1);
+    group_carry_out(&group);
+    expect_page(ALARM_MOVING, "us-east-1 is still down. The failover may have lost an unknown "
+                              "amount of writes");
+}
+
 static void return_as_primary(bool has_lag) {
     group.database[EAST] = (struct database_reading){
         .role = DATABASE_PRIMARY, .began_index = group.index, .has_lag = has_lag};

@@ -40,6 +40,9 @@ bool databases_may_lose(enum execution_kind kind, const struct gate_reading gate
                         uint64_t *ret_ms);
 /* The same for a move that has ended. One that has changed nothing has lost nothing. */
 bool databases_may_have_lost(const struct move *move, uint64_t *ret_ms);
+/* Whether a failover to the region would leave a primary that may have taken writes while no node
+ * could read it. No lag bounds the loss of such a failover. */
+bool databases_may_hide_writes(const struct facts *facts, uint32_t service, uint32_t to);
 
 /* The one view of the service's replica set and watched databases. */
 void facts_view_databases(const struct facts *facts, uint32_t service,
