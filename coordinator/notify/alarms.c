@@ -116,6 +116,11 @@ static void note_concern(void *context, const struct concern *concern) {
     const struct alarm_round *round = context;
     const struct state *state = round->facts->state;
     bool of_service = concern->service != NONE_INDEX;
+    const char *service = of_service ? state->services[concern->service].name : "";
+    if (concern->is_undecided) {
+        incidents_skip_service(&round->alarms->incidents, concern->alarm, service);
+        return;
+    }
     bool of_region = of_service && concern->region < state->spec.region_count;
     char line[PAGER_DETAIL_SIZE] = "";
     size_t statement_length = say_users(round, concern, line);
@@ -123,7 +128,7 @@ static void note_concern(void *context, const struct concern *concern) {
                                      sizeof line - statement_length);
     const struct incident_cause cause = {
         .alarm = concern->alarm,
-        .service = of_service ? state->services[concern->service].name : "",
+        .service = service,
         .region = of_region ? state->spec.regions[concern->region].name : "",
         .is_crowded = of_region && is_crowded(state, concern->region),
         .page_after_ms = concern->page_after_ms,

@@ -294,6 +294,13 @@ void incidents_skip(struct incidents *incidents, enum alarm alarm) {
     }
 }
 
+void incidents_skip_service(struct incidents *incidents, enum alarm alarm, const char *service) {
+    struct watch *watch = find_watch(incidents, alarm, service);
+    if (watch != NULL) {
+        watch->is_noted = true;
+    }
+}
+
 /* --- the incidents of regions --- */
 
 /* The services that have one alarm because of one region. */

@@ -24,6 +24,7 @@ SHORT = {
         "test_a_set_that_comes_later_has_no_fence[world-4.4]", "test_a_node_that_starts_beside_a_dead_set_votes",
     },
     "test_mongo_move.py": {
+        "test_elections_do_not_put_off_the_page_about_a_primary_elsewhere[world-4.4]",
         "test_handover_and_back[world-3.6]", "test_region_dies[world-4.4]",
         "test_majority_lost_is_for_a_person[world-4.4]", "test_only_laggards_are_left[world-3.6]",
         "test_region_that_is_left_is_up", "test_a_new_spec_leaves_the_set_known",

@@ -238,8 +238,11 @@ bool concern_primary_elsewhere(const struct facts *facts, uint32_t service,
         return false;
     }
     policy_merge_set_view(state, facts->policy, service, &view);
+    /* Each priority takeover that fails leaves the set without a primary for some seconds. Such an
+     * election doesn't page, but it must neither restart the alarm's delay nor end the alarm. */
     if (view.primary == NONE_INDEX) {
-        return false;
+        concern->hidden = concern->is_undecided = true;
+        return true;
     }
     const struct mongo_member *primary = &view.facts.members[view.primary];
     bool is_followed = mongo->on_own_election == MONGO_ELECTION_FOLLOW &&

@@ -488,6 +488,44 @@ def test_primary_moves_by_itself(moving, replica_set, writer):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize("version", ["world-4.4"])
+def test_elections_do_not_put_off_the_page_about_a_primary_elsewhere(bare_group, tmp_path, version):
+    """Under writes, home's members may lose one priority takeover after the other. Each attempt leaves the set without
+    a primary for some seconds, so no single primary lasts as long as the alarm's delay."""
+    for node in bare_group.nodes.values():
+        with open(node.config, "a", encoding="utf-8") as config:
+            config.write("alarm: {primary_elsewhere_after: 12s}\n")
+        node.process.signal(signal.SIGHUP)
+
+    def primary_region():
+        return ((bare_group.detail() or {}).get("mongo") or {}).get("primary_region") or None
+
+    def is_paged():
+        return 'noctua_alarm{alarm="primary_elsewhere"} 1' in bare_group.wait_for_leader().get("/metrics")[1]
+
+    with mongod.running(tmp_path / "set", version, FIVE) as replica_set:
+        bare_group.apply_spec(confirm="60s", extra=section(replica_set))
+        noctua.wait_until(lambda: knows_all(bare_group), 40, "the set is known")
+        bare_group.adopt()
+        bare_group.wait_for_health()
+        west = replica_set.members[2]
+        with primary_by_hand(replica_set, 2):
+            for _ in range(6):
+                noctua.wait_until(lambda: primary_region() == WEST, 20, "the primary is seen elsewhere")
+                time.sleep(3)
+                if is_paged():
+                    break
+                west.command("replSetStepDown", 1, force=True)
+                noctua.wait_until(lambda: primary_region() is None, 20, "the set is seen without a primary")
+                time.sleep(0.5)
+                west.command("replSetFreeze", 0)
+                step_up_by_hand(west)
+            assert is_paged()
+        step_up_by_hand(replica_set.members[0])
+        noctua.wait_until(lambda: not is_paged(), 40, "the alarm ends with the primary's return")
+
+
+@pytest.mark.slow
 @pytest.mark.parametrize("version", ["world-4.4", mongod.VERSIONS[-1]])
 def test_primary_is_followed(bare_group, tmp_path, version):
     """on_own_election: follow. Where the service may not be served it is told all the same."""

@@ -33,6 +33,28 @@ TEST(a_cause_pages_after_its_time_without_a_break, set_up, tear_down) {
     assert_got("+not_ready/shop ");
 }
 
+static void pass_undecided(const struct incident_cause *cause, uint64_t ms) {
+    for (uint64_t end_ms = scene.now_ms + ms; scene.now_ms < end_ms; scene.now_ms += LOOK_MS) {
+        incidents_skip_service(&scene.incidents, cause->alarm, cause->service);
+        incidents_settle(&scene.incidents, scene.now_ms, is_over, NULL);
+    }
+}
+
+TEST(an_undecided_cause_starts_no_delay_and_interrupts_none, set_up, tear_down) {
+    struct incident_cause *cause = add(ALARM_PRIMARY_ELSEWHERE, "shop");
+    cause->region = "";
+    cause->page_after_ms = 60000;
+    pass_undecided(cause, 120000);
+    pass(40000);
+    pass_undecided(cause, 30000);
+    assert_got("");
+    pass(2000);
+    assert_got("+primary_elsewhere/shop ");
+    pass_undecided(cause, 30000);
+    pass(2000);
+    assert_got("");
+}
+
 TEST(a_vetoed_outage_that_was_paged_pages_no_more, set_up, tear_down) {
     pass(60000);
     struct incident_cause *cause = add(ALARM_SUSPECT, "shop");

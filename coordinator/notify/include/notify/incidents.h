@@ -74,6 +74,8 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
 /* Declares that this round doesn't judge the alarm, so that the alarm's causes of the last round
  * are kept. */
 void incidents_skip(struct incidents *incidents, enum alarm alarm);
+/* Like incidents_skip, for one service's alarm. */
+void incidents_skip_service(struct incidents *incidents, enum alarm alarm, const char *service);
 /* Begins the incidents that are due. An open incident without a cause ends if `is_over` agrees. */
 void incidents_settle(struct incidents *incidents, uint64_t now_ms,
                       bool (*is_over)(void *context, const struct incident_key *key),

@@ -52,6 +52,9 @@ struct concern {
     /* True if the concern is left out of what people are shown. A hidden concern still raises its
      * alarm and keeps it open. */
     bool hidden;
+    /* True if nobody can tell at the moment whether the concern holds. Such a concern is hidden and
+     * has no text. It starts no alarm, but an earlier alarm stays open, or its delay runs on. */
+    bool is_undecided;
     /* True if the concern announces an automatic move. Its page then ends as `sentence` does, with
      * the command that stops the move. */
     bool announces;
