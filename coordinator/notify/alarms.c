@@ -253,6 +253,10 @@ static void check_last_word(struct alarms *alarms, uint64_t now_ms) {
 
 /* --- the round --- */
 
+static void save_incidents(void *context) {
+    incident_memory_save(context);
+}
+
 void alarms_begin(struct alarms *alarms, uint64_t now_ms) {
     alarms_configure(alarms);
     incidents_init(&alarms->incidents, alarms->pager, now_ms);
@@ -264,6 +268,7 @@ void alarms_begin(struct alarms *alarms, uint64_t now_ms) {
         /* The previous version didn't record whether it paged `stopped`. */
         end_stopped(alarms, INCIDENT_UNTOLD);
     }
+    pager_set_saver(alarms->pager, save_incidents, alarms);
 }
 
 /* A node that was frozen, as a paused virtual machine is, knows only the past. It would take the
@@ -291,7 +296,6 @@ void alarms_judge(struct alarms *alarms, const struct facts *facts) {
     note_old_keys(alarms, facts);
     check_last_word(alarms, facts->now_ms);
     pager_send(alarms->pager);
-    incident_memory_save(alarms);
     if (facts->leads) {
         incident_memory_share(alarms, facts);
     }
@@ -309,7 +313,6 @@ uint32_t alarms_test(struct alarms *alarms, const char *actor, uint64_t for_ms,
         alarms->test_end_ms = clock_boottime_ms(alarms->clock) + for_ms;
         pager_begin_again(alarms->pager, &key, detail, NULL);
         pager_send(alarms->pager);
-        incident_memory_save(alarms); /* a restarted node must still resolve the page */
     }
     struct pager_answer got[INCIDENT_RECEIVER_COUNT];
     uint32_t count = pager_answers(alarms->pager, &key, got);

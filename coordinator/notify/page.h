@@ -60,6 +60,8 @@ struct pager {
     uint32_t sending_count[INCIDENT_RECEIVER_COUNT];
     uint64_t echo_until_ms[ALARM_COUNT]; /* ECHO_MS after this node last ended the alarm */
     struct pager_refusal refusals[INCIDENT_RECEIVER_COUNT];
+    void (*save)(void *context); /* see pager_set_saver; may be NULL */
+    void *save_context;
     bool follows; /* a leader */
     bool well, beating;
     uint64_t beat_ms; /* when the next heartbeat is due */

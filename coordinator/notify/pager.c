@@ -246,6 +246,14 @@ void pager_send(struct pager *pager) {
             remove_page(pager, page);
         }
     }
+    if (pager->save != NULL) {
+        pager->save(pager->save_context);
+    }
+}
+
+void pager_set_saver(struct pager *pager, void (*save)(void *context), void *context) {
+    pager->save = save;
+    pager->save_context = context;
 }
 
 /* --- incidents --- */

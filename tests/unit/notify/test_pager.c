@@ -139,3 +139,47 @@ TEST(a_beginning_soon_after_an_end_is_sent_twice) {
     assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
     assert_int_equal(uv_loop_close(&loop), 0);
 }
+
+struct saved {
+    struct pager *pager;
+    struct incident_key key;
+    enum incident_known known, known_at_arrival;
+    bool has_arrived;
+};
+
+static void save_known(void *context) {
+    struct saved *saved = context;
+    saved->known = pager_known(saved->pager, &saved->key);
+}
+
+static bool note_saved(void *context, const struct stub_request *request, struct buffer *reply) {
+    struct saved *saved = context;
+    (void)request;
+    saved->known_at_arrival = saved->known;
+    saved->has_arrived = true;
+    stub_reply(reply, 202, "{}");
+    return true;
+}
+
+/* Retries come from the pager's timer. The node may die as soon as such a page has arrived. */
+TEST(a_page_that_the_timer_sends_is_saved_before_it_arrives) {
+    uv_loop_t loop;
+    struct stub_server server;
+    struct saved saved = {.key = {ALARM_NO_QUORUM, ""}};
+    struct pager_receivers receivers = {0};
+    bool closed = false;
+    assert_int_equal(uv_loop_init(&loop), 0);
+    stub_server_start(&server, &loop, note_saved, &saved);
+    (void)TEXT_COPY(receivers.webhook_url, server.url);
+    saved.pager = pager_create(&loop, &clock_system, "test", "n1");
+    pager_configure(saved.pager, &receivers);
+    pager_set_saver(saved.pager, save_known, &saved);
+    pager_begin(saved.pager, &saved.key, "alone", NULL);
+    run_until(&loop, &saved.has_arrived);
+    assert_int_equal(saved.known_at_arrival, INCIDENT_MAYBE_TOLD);
+    pager_close(saved.pager, on_closed, &closed);
+    run_until(&loop, &closed);
+    stub_server_stop(&server);
+    assert_int_equal(uv_run(&loop, UV_RUN_DEFAULT), 0);
+    assert_int_equal(uv_loop_close(&loop), 0);
+}

@@ -70,6 +70,10 @@ void pager_inherit(struct pager *pager, const struct incident *incident);
 void pager_end(struct pager *pager, const struct incident_key *key);
 /* Sends what is due now; otherwise the pager does so within half a second. */
 void pager_send(struct pager *pager);
+/* The pager calls `save` whenever it may have started requests, before the loop sends them. A node
+ * that dies after a receiver has got an incident's beginning must know after its restart that it
+ * owes the end. */
+void pager_set_saver(struct pager *pager, void (*save)(void *context), void *context);
 
 /* Whether the incident was begun or inherited, and hasn't ended. */
 bool pager_is_open(const struct pager *pager, const struct incident_key *key);
