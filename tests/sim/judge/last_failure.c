@@ -10,6 +10,7 @@
 #include "core/errors.h"
 #include "core/debts.h"
 #include "core/pending.h"
+#include "core/rule_rows.h"
 #include "last_failure_look.h"
 #include "machine/parts.h"
 #include "outside/runbooks.h"
@@ -35,6 +36,8 @@
 #define ARMED_US (180 * SIM_SECOND) /* a switchover that waits for copies comes first */
 #define END_SLACK_MS                                                                               \
     120000 /* changes in sync; prefer, with a silent member (docs/topics/mongodb.md) */
+#define DOUBT_US (30 * SIM_SECOND) /* for which a dead region that had errors may only look dead   \
+                                    */
 #define PAGED_BEFORE_END_US (60 * SIM_SECOND)
 
 static struct look looked;
@@ -108,7 +111,7 @@ struct demand {
     enum { AWAITS_DECISION, AWAITS_SWITCH, AWAITS_USERS, AWAITS_END, AWAITS_NOTHING } phase;
     uint64_t since_us, end_us;
     uint64_t epoch; /* of the move, once it has switched */
-    bool awaits_turn, is_redirected, is_overtaken;
+    bool awaits_turn, is_redirected, is_overtaken, was_undone;
 };
 
 /* DNS answers the region that took over, in every zone. */
@@ -202,10 +205,10 @@ static void await_next(struct sim *sim, struct demand *demand, uint32_t s,
         sim->now_us +
         (demand->phase == AWAITS_SWITCH ? switch_within_us(sim, s, before) : END_SLACK_MS * SIM_MS);
     /* After errors, the rule waits this long for copies, even if `ready_within` is shorter. */
-    uint64_t copies_us = sim->last_failure.capacity_us, doubt_us = 30 * SIM_SECOND;
-    if (demand->phase == AWAITS_SWITCH && copies_us != 0 && copies_us < doubt_us &&
+    uint64_t copies_us = sim->last_failure.capacity_us;
+    if (demand->phase == AWAITS_SWITCH && copies_us != 0 && copies_us < DOUBT_US &&
         errors_are_seen(world_newest_state(sim), s, before->active)) {
-        demand->end_us += doubt_us - copies_us;
+        demand->end_us += DOUBT_US - copies_us;
     }
 }
 
@@ -297,6 +300,24 @@ static bool is_outranked_after_wait(const struct state *state, uint32_t s) {
            service->ruling.reason == REASON_OUTRANKED;
 }
 
+/* The region had errors before it fell, and the failover's runbook has failed while the region's
+ * death was still in doubt. The rule then gives the users' region its parts back. */
+static bool is_undone_in_doubt(const struct sim *sim, const struct demand *demand,
+                               const struct state *state, uint32_t s) {
+    const struct service *service = &state->services[s];
+    const struct move *move = past_find_move(state, service->name, service->execution.epoch - 1);
+    return service->execution.turn == TURN_UNDO && move != NULL &&
+           text_equal(rule_row_name(move->cause_row), "failed_in_doubt") &&
+           errors_are_seen(state, s, service->active) && sim->now_us < demand->since_us + DOUBT_US;
+}
+
+/* The undo, the wait after fruitless cut-overs, and a second failover must follow. */
+static uint64_t switch_after_undo_us(struct sim *sim, const struct state *state, uint32_t s,
+                                     const struct standing *before) {
+    uint64_t wait_us = 4 * state->spec.services[s].policy.confirm_ms * SIM_MS;
+    return wait_us + decide_within_us(sim, s) + 2 * switch_within_us(sim, s, before);
+}
+
 static void await_moves(struct sim *sim, const struct look *before, uint32_t region) {
     struct demand demands[WORLD_SERVICE_MAX];
     uint32_t left = 0;
@@ -333,6 +354,11 @@ static void await_moves(struct sim *sim, const struct look *before, uint32_t reg
                        is_outranked_after_wait(state, s)) {
                 demand->awaits_turn = true; /* a redirection comes only after `confirm` */
                 demand->end_us += state->spec.services[s].policy.confirm_ms * SIM_MS;
+            } else if (demand->phase == AWAITS_SWITCH && !demand->was_undone &&
+                       is_undone_in_doubt(sim, demand, state, s)) {
+                demand->was_undone = true;
+                demand->end_us =
+                    sim->now_us + switch_after_undo_us(sim, state, s, &before->services[s]);
             } else if (demand->phase == AWAITS_END && sim->last_failure.by_latch > 0) {
                 demand->end_us = sim->now_us + END_SLACK_MS * SIM_MS; /* Route 53 is still dead */
             } else if (sim->now_us >= demand->end_us) {
