@@ -4,7 +4,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 CORE = "coordinator/core/"
-# A mutant's known night has no fault, but serves clearly fewer requests than without the bug.
+# A mutant's night has no fault, but serves clearly fewer requests than without the bug.
 SERVES_LESS = "served"
 WORLDS = Path(__file__).with_name("worlds")
 
@@ -17,13 +17,23 @@ class Mutant(NamedTuple):
     options: tuple = ()  # worlds in which it shows more often
 
 
+class World(NamedTuple):
+    seed: int
+    seconds: int
+    salt: int = 0  # gives the same world another course
+
+    def __str__(self):
+        return f"seed {self.seed}" + (f", salt {self.salt}" if self.salt else "")
+
+
 def known_worlds():
-    """By a mutant's name: the seed and the seconds of a world that shows it."""
+    """By a mutant's name: a world that shows it."""
     rows = (line.split() for line in WORLDS.read_text().splitlines()[1:])
-    return {name: (int(seed), int(seconds)) for name, seed, seconds in rows}
+    return {name: World(*map(int, numbers)) for name, *numbers in rows}
 
 
 def remember_world(name, world):
-    heading = WORLDS.read_text().partition("\n")[0]
-    rows = sorted((known_worlds() | {name: world}).items())
-    WORLDS.write_text(heading + "\n" + "".join(f"{name} {seed} {seconds}\n" for name, (seed, seconds) in rows))
+    lines = [WORLDS.read_text().partition("\n")[0]]
+    for known, (seed, seconds, salt) in sorted((known_worlds() | {name: world}).items()):
+        lines.append(f"{known} {seed} {seconds}" + (f" {salt}" if salt else ""))
+    WORLDS.write_text("\n".join(lines) + "\n")
