@@ -36,8 +36,8 @@
 #define ARMED_US (180 * SIM_SECOND) /* a switchover that waits for copies comes first */
 #define END_SLACK_MS                                                                               \
     120000 /* changes in sync; prefer, with a silent member (docs/topics/mongodb.md) */
-#define DOUBT_US (30 * SIM_SECOND) /* for which a dead region that had errors may only look dead   \
-                                    */
+/* For this long, a dead region that had errors may only look dead. */
+#define DOUBT_US (30 * SIM_SECOND)
 #define PAGED_BEFORE_END_US (60 * SIM_SECOND)
 
 static struct look looked;
@@ -300,7 +300,7 @@ static bool is_outranked_after_wait(const struct state *state, uint32_t s) {
            service->ruling.reason == REASON_OUTRANKED;
 }
 
-/* The region had errors before it fell, and the failover's runbook has failed while the region's
+/* The region had errors before it fell, and a step of the cut-over has failed while the region's
  * death was still in doubt. The rule then gives the users' region its parts back. */
 static bool is_undone_in_doubt(const struct sim *sim, const struct demand *demand,
                                const struct state *state, uint32_t s) {

@@ -4,7 +4,7 @@
  * For each incident and each receiver, the pager keeps whether the incident is open and what the
  * receiver was told. It sends until both agree: at least once, in order, with backoff. A receiver
  * gets an end only if it may have got the beginning. An incident has the same deduplication key on
- * every node. Nothing here blocks or fails the node. On the main loop.
+ * every node. Nothing here fails the node, and only the saver may block. On the main loop.
  * Source: PagerDuty, "Events API v2 Overview" and "Send an Alert Event" (202; 400: never again with
  * the same body; 429 and 5xx: later). */
 #ifndef NOTIFY_PAGER_H
@@ -70,9 +70,9 @@ void pager_inherit(struct pager *pager, const struct incident *incident);
 void pager_end(struct pager *pager, const struct incident_key *key);
 /* Sends what is due now; otherwise the pager does so within half a second. */
 void pager_send(struct pager *pager);
-/* The pager calls `save` whenever it may have started requests, before the loop sends them. A node
- * that dies after a receiver has got an incident's beginning must know after its restart that it
- * owes the end. */
+/* Each pager_send ends with a call of `save`, also when the pager's timer has called it. The loop
+ * sends the new requests only afterwards. A node that dies after a receiver has got an incident's
+ * beginning therefore knows after its restart that it owes the end. */
 void pager_set_saver(struct pager *pager, void (*save)(void *context), void *context);
 
 /* Whether the incident was begun or inherited, and hasn't ended. */
