@@ -319,8 +319,8 @@ static void note_heirs(struct sim *sim, struct received *received, const struct 
     }
 }
 
-/* Limits (docs/reference/alarms.md): nobody ends an alarm of which only a node that is down knows;
- * and a leader tells nodes of an older version nothing. */
+/* Limits (docs/reference/alarms.md): nobody ends an alarm of which only a node knows that is down,
+ * or can't reach the receiver; and a leader tells nodes of an older version nothing. */
 static bool may_stay_open(const struct sim *sim, const struct received *received) {
     bool can_end = false;
     for (uint32_t n = 0; n < sim->node_count; n++) {
@@ -330,7 +330,8 @@ static bool may_stay_open(const struct sim *sim, const struct received *received
         /* The next leader ends what a leader judges. Other alarms wait for their node's return. */
         bool is_sender = (received->senders >> n & 1) != 0 &&
                          (is_running || alarm_judge(received->alarm) == ALARM_BY_LEADER);
-        can_end = can_end || ((is_sender || is_heir) && node->wanted && !node->has_lost_storage);
+        bool can_send = node->wanted && !node->has_lost_storage && pages_are_reached(node);
+        can_end = can_end || ((is_sender || is_heir) && can_send);
     }
     return !can_end || pages_is_held(sim, received->service, received->alarm) ||
            (sim->oldest_level < 3 && alarm_judge(received->alarm) == ALARM_BY_LEADER);

@@ -83,18 +83,10 @@ static void ask_for_move(const struct act *act, const struct facts *facts, enum 
     bool of_admin = execution_kind_is_of_admin(kind);
     struct command *command = new_command(of_admin ? COMMAND_ADOPT : COMMAND_MOVE);
     struct command_move *c = &command->move;
-    memcpy(c->service, state->services[act->service].name, sizeof c->service);
-    memcpy(c->to, state->spec.regions[to].name, sizeof c->to);
-    c->kind = kind;
-    c->spec_index = state->spec_index;
-    c->epoch = preview.epoch;
-    c->skipped_gates = preview.skipped_gates;
-    gates_copy_for_log(c->gates, preview.gates);
-    c->plan = preview.plan;
+    preview_to_command(state, &preview, c);
     if (!act->is_order) {
         change_plan(act->sim, &c->plan);
     }
-    c->mongo = preview.mongo;
     people_ask(act->node, act->wish, act->tidies, command, NULL);
 }
 

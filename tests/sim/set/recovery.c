@@ -189,25 +189,16 @@ static uint32_t skipped_gates(void) {
     return skip;
 }
 
-static void propose_move(const struct look *look, enum execution_kind kind, uint32_t to,
-                         const struct move_preview *preview, const struct plan *plan,
-                         const struct mongo_view *view) {
+static void propose_move(const struct look *look, const struct move_preview *preview,
+                         const struct plan *plan) {
     const struct state *state = look->facts->state;
     struct command *command = calloc(1, sizeof *command);
     if (command == NULL) {
         abort();
     }
     command->kind = COMMAND_MOVE;
-    struct command_move *c = &command->move;
-    memcpy(c->service, look->service->name, sizeof c->service);
-    memcpy(c->to, state->spec.regions[to].name, sizeof c->to);
-    c->kind = kind;
-    c->spec_index = state->spec_index;
-    c->epoch = preview->epoch;
-    c->skipped_gates = preview->skipped_gates;
-    gates_copy_for_log(c->gates, preview->gates);
-    c->plan = *plan;
-    c->mongo = *view;
+    preview_to_command(state, preview, &command->move);
+    command->move.plan = *plan;
     people_ask(look->node, WISH_OF_SET, true, command, NULL);
 }
 
@@ -251,7 +242,7 @@ static void declare(const struct look *look, uint32_t to) {
         preview.mongo.dead = misdeclared(sim, &preview.mongo, silent);
     }
     sim_say(sim, "somebody", "declares %x of %x dead", preview.mongo.dead, silent);
-    propose_move(look, kind, to, &preview, &plan, &preview.mongo);
+    propose_move(look, &preview, &plan);
     if (!wrong) {
         recovery->epoch = preview.epoch;
         recovery->acts_us = sim->now_us + draw(sim, 8 * SIM_SECOND);
@@ -304,7 +295,8 @@ static void readmit(const struct look *look, bool early) {
         plan.steps[0].debt = NONE_INDEX;
     }
     sim_say(look->node->sim, "somebody", "readmits %s%s", host, early ? ", perhaps too early" : "");
-    propose_move(look, EXECUTION_READMIT, to, &preview, &plan, &preview.mongo);
+    preview.kind = EXECUTION_READMIT;
+    propose_move(look, &preview, &plan);
 }
 
 static const struct step *forced_step(const struct execution *execution) {
