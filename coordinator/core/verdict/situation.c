@@ -477,6 +477,26 @@ static void read_promotion(const struct reading *r, struct situation *is) {
     note_old_primary(r, kept, is);
 }
 
+/* Whether `before_switch` may be the reason why a watched database in the users' region doesn't
+ * answer. That is so while the runbook runs, and for `confirm` afterwards. A run that has failed
+ * and waits for a person counts as running, unless the users' region is voted down. The undo of
+ * such a move needs the database, so the users of a dead region would otherwise wait for ever. */
+static bool may_restart_databases(const struct reading *r, const struct situation *is,
+                                  const struct run *run) {
+    const struct step *runbook = execution_find_step(&r->s->execution, STEP_BEFORE_SWITCH);
+    uint64_t confirm_ms = r->spec->policy.confirm_ms;
+    if (runbook == NULL || runbook->phase == STEP_WAITING) {
+        return false;
+    }
+    if (step_is_ended(runbook->phase)) {
+        return is->now_ms < runbook->ended_wall_ms + confirm_ms;
+    }
+    bool has_failed_long_ago =
+        run != NULL && run->phase == RUN_ASKS && is->now_ms >= run->asked_wall_ms + confirm_ms;
+    return !has_failed_long_ago ||
+           standing_is_alive(standing_by_votes(r->state, r->service, is->users));
+}
+
 static void read_move(const struct reading *r, struct situation *is) {
     const struct execution *execution = &r->s->execution;
     const struct run *run = state_find_before_switch(r->state, r->service);
@@ -521,11 +541,7 @@ static void read_move(const struct reading *r, struct situation *is) {
                             r->s->ruling.epoch != execution->epoch;
     is->has_lost_checks =
         move->has_switched && execution->to != is->users && skips_some_check(r, is->users);
-    /* The runbook itself may restart the old region's watched databases. */
-    const struct step *runbook = execution_find_step(execution, STEP_BEFORE_SWITCH);
-    bool may_restart = runbook != NULL && runbook->phase != STEP_WAITING &&
-                       (!step_is_ended(runbook->phase) ||
-                        is->now_ms < runbook->ended_wall_ms + r->spec->policy.confirm_ms);
+    bool may_restart = may_restart_databases(r, is, run);
     enum reason lack = (may_restart ? find_set_lack : find_database_lack)(r, is->users, false);
     is->cannot_return = move->has_promoted && r->databases.is_read && lack != REASON_NONE;
     const struct service_readings *readings = &r->input->readings[r->service];

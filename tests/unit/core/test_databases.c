@@ -283,6 +283,24 @@ TEST(test_a_failed_switchover_that_has_changed_a_role_waits_for_a_person, PLAY) 
     }
 }
 
+/* The undo needs the old database, so it would wait for ever. */
+TEST(test_a_region_that_dies_with_its_database_in_a_failed_switchover_is_lost, PLAY) {
+    struct group *group = fail_switchover();
+    group->database[EAST] = unknown;
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_false(play_lead(group, CONFIRM_S - 2)); /* the runbook may have restarted the database */
+    assert_false(group_service(group)->ruling.is_lost);
+    (void)play_lead(group, 4);
+    assert_true(group_service(group)->ruling.is_lost);
+}
+
+TEST(test_a_silent_database_alone_leaves_a_failed_switchover_to_a_person, PLAY) {
+    struct group *group = fail_switchover();
+    group->database[EAST] = unknown;
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    assert_false(group_service(group)->ruling.is_lost);
+}
+
 TEST(test_a_destination_may_be_down_for_as_long_as_its_database_changes, PLAY) {
     struct group *group = open_with(0);
     play_order(group, EXECUTION_SWITCHOVER, WEST);
