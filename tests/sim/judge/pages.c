@@ -319,7 +319,7 @@ static void note_heirs(struct sim *sim, struct received *received, const struct 
     }
 }
 
-/* Limits (docs/reference/alarms.md): nobody ends an alarm of which only a node knows that is down,
+/* Limits (docs/reference/alarms.md): an alarm stays open while every node that knows of it is down,
  * or can't reach the receiver; and a leader tells nodes of an older version nothing. */
 static bool may_stay_open(const struct sim *sim, const struct received *received) {
     bool can_end = false;
