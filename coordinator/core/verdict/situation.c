@@ -477,24 +477,30 @@ static void read_promotion(const struct reading *r, struct situation *is) {
     note_old_primary(r, kept, is);
 }
 
+/* Whether a switchover's failed runbook has waited for a person for its whole timeout, and the
+ * users' region is down and its watched database can't be read at all. The undo that is due now
+ * needs that database. The wait is long because the runbook may have stopped the database itself,
+ * and a person could then save the writes that a failover would lose. */
+static bool has_died_in_switchover(const struct reading *r, const struct situation *is,
+                                   const struct run *run) {
+    bool is_unanswered =
+        run != NULL && run->phase == RUN_ASKS && is->now_ms >= run->asked_wall_ms + run->timeout_ms;
+    return is_unanswered && service_databases_are_silent(&r->databases, is->users) &&
+           !standing_is_alive(standing_by_votes(r->state, r->service, is->users));
+}
+
 /* Whether `before_switch` may be the reason why a watched database in the users' region doesn't
- * answer. That is so while the runbook runs, and for `confirm` afterwards. A run that has failed
- * and waits for a person counts as running, unless the users' region is voted down. The undo of
- * such a move needs the database, so the users of a dead region would otherwise wait for ever. */
+ * answer. That is so until the runbook's step has ended, and for `confirm` afterwards. */
 static bool may_restart_databases(const struct reading *r, const struct situation *is,
                                   const struct run *run) {
     const struct step *runbook = execution_find_step(&r->s->execution, STEP_BEFORE_SWITCH);
-    uint64_t confirm_ms = r->spec->policy.confirm_ms;
     if (runbook == NULL || runbook->phase == STEP_WAITING) {
         return false;
     }
     if (step_is_ended(runbook->phase)) {
-        return is->now_ms < runbook->ended_wall_ms + confirm_ms;
+        return is->now_ms < runbook->ended_wall_ms + r->spec->policy.confirm_ms;
     }
-    bool has_failed_long_ago =
-        run != NULL && run->phase == RUN_ASKS && is->now_ms >= run->asked_wall_ms + confirm_ms;
-    return !has_failed_long_ago ||
-           standing_is_alive(standing_by_votes(r->state, r->service, is->users));
+    return !has_died_in_switchover(r, is, run);
 }
 
 static void read_move(const struct reading *r, struct situation *is) {

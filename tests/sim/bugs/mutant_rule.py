@@ -310,7 +310,7 @@ RULE_MUTANTS = {
     ),
     "undo-awaits-dead-database": clause(
         "a switchover's undo waits for ever for a watched database that has died with its region",
-        in_situation("return !has_failed_long_ago ||", "return true || !has_failed_long_ago ||"),
+        in_situation("return is_unanswered &&", "return false && is_unanswered &&"),
         features="databases",
     ),
     # 6. Noctua's own effects are no evidence.
