@@ -257,6 +257,22 @@ static void say_turn(const struct course_context *context, uint32_t region) {
     }
 }
 
+/* The undo of a failed switchover may wait for a database that has died with its region. The person
+ * who repairs that database must know that the wait ends in a failover. */
+static void say_failover_instead(const struct course_context *context) {
+    const struct course *course = context->course;
+    const struct run *run = state_find_before_switch(context->state, context->service);
+    uint32_t users = move_users_region(context->s);
+    bool awaits_database = course->turn_gate == GATE_DATABASE_TARGET && course->turn_to == users;
+    if (awaits_database && run != NULL && run->phase == RUN_ASKS &&
+        steady_is_voted_down(context->state, context->service, users)) {
+        concern_say(context->course->next,
+                    ". If the database there can't be read at all after %s, Noctua fails over "
+                    "instead, unless you pause the service",
+                    CLOCK_OR_DATE_OF(context->facts, run->asked_wall_ms + run->timeout_ms));
+    }
+}
+
 /* Describes the turn that is due: Noctua wants to undo the move, or to redirect it to another
  * region. If a gate or a missing approval blocks the turn, the description says so. */
 static void describe_turn(const struct course_context *context) {
@@ -296,6 +312,7 @@ static void describe_turn(const struct course_context *context) {
     }
     say_turn(context, course->turn_to);
     concern_say(course->next, "%s", when);
+    say_failover_instead(context);
 }
 
 /* Looks through the move's steps that are still to come, and finds the first step that state_apply

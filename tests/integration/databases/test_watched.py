@@ -201,6 +201,31 @@ def test_a_switchover_that_its_runbook_refuses_is_undone_and_says_why(group):
     assert re.search(r"Run \d+ of prepare failed at step 1: .*the standby lacks writes", said), said
 
 
+@pytest.mark.slow
+def test_a_failover_follows_if_home_dies_in_a_switchover_and_nobody_answers(tmp_path, world):
+    """The wait for a person is longer than `max_lag_age`."""
+    spec = SPEC.replace("[{run: db.sh promote}]", "{timeout: 35s, steps: [{run: db.sh promote, timeout: 30s}]}")
+    with running_group(tmp_path / "group", world, install_program) as group:
+        group.wait_for_level()
+        serve(group, extra=spec)
+        wait_for_row(group, WEST, lambda row: row["lag_ms"] == 0)
+        write_scripts(group, primary=PRIMARY, promote=(
+            f'[ "$NOCTUA_MOVE_KIND" != failover ] || exec cp primary {WEST}\n'
+            "touch begun; until [ -e dead ]; do sleep 0.1; done; exit 1"))
+        group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
+        noctua.wait_until((group.directory / "begun").exists, 30, "the runbook has begun")
+        write_scripts(group, east="exit 1")
+        world.region(EAST, "refuse")
+        noctua.wait_until(lambda: all(row["role"] == "unknown" for row in group.detail()["databases"]
+                                      if row["region"] == EAST), 30, "home's database is silent")
+        time.sleep(3)  # every node has read that
+        write_scripts(group, dead="")
+        noctua.wait_until(lambda: "Noctua fails over instead" in " ".join(group.ctl("status", check=False).stdout.split()),
+                          30, "`status` announces the failover")
+        assert world.dig() == [noctua.ADDRESSES[EAST]]
+        noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[WEST]], 90, "users are sent to the standby")
+
+
 def test_patronis_settings_as_people_save_them(tmp_path):
     def read(text):
         (tmp_path / "patroni.conf").write_bytes(text.encode())
