@@ -357,6 +357,7 @@ RULE_MUTANTS = {
     "last-resort-by-chance": clause(
         "a region with errors that looks dead for a moment is left for a standby that never answered",
         in_row("doubt_awaits_up", r"is_voted_down\(is, r\)", "is_down_for_users(j, r)"),
+        features="cold,errors",
     ),
     # 7. Two bounds prevent loops.
     "no-trial": clause(
