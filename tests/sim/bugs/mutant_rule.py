@@ -239,7 +239,7 @@ RULE_MUTANTS = {
     "last-resort-again": clause(
         "users are sent from one region that has never answered to the next",
         edit("regions.c", "if (j->notes->trial_ms != 0) {", "if (false) {"),
-        features="databases",
+        features="cold,third-region",
     ),
     "primary-can-always-return": clause(
         "a region to which the primary can't return still counts as answering",
