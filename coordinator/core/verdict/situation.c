@@ -477,22 +477,16 @@ static void read_promotion(const struct reading *r, struct situation *is) {
     note_old_primary(r, kept, is);
 }
 
-/* Whether a switchover's failed runbook has waited for a person for its whole timeout, and the
- * users' region is down and its watched database can't be read at all. The undo that is due now
- * needs that database. The wait is long because the runbook may have stopped the database itself,
- * and a person could then save the writes that a failover would lose. */
-static bool has_died_in_switchover(const struct reading *r, const struct situation *is,
-                                   const struct run *run) {
-    bool is_unanswered =
-        run != NULL && run->phase == RUN_ASKS && is->now_ms >= run->asked_wall_ms + run->timeout_ms;
-    return is_unanswered && service_databases_are_silent(&r->databases, is->users) &&
-           !standing_is_alive(standing_by_votes(r->state, r->service, is->users));
+/* Whether the users' region has died with its watched database during a switchover, and nobody has
+ * answered the page. The undo that is due now needs that database. */
+static bool has_died_in_switchover(const struct reading *r, const struct situation *is) {
+    bool is_unanswered = is->now_ms >= before_switch_presumes_death_ms(r->state, r->service);
+    return is_unanswered && service_databases_are_silent(&r->databases, is->users);
 }
 
 /* Whether `before_switch` may be the reason why a watched database in the users' region doesn't
  * answer. That is so until the runbook's step has ended, and for `confirm` afterwards. */
-static bool may_restart_databases(const struct reading *r, const struct situation *is,
-                                  const struct run *run) {
+static bool may_restart_databases(const struct reading *r, const struct situation *is) {
     const struct step *runbook = execution_find_step(&r->s->execution, STEP_BEFORE_SWITCH);
     if (runbook == NULL || runbook->phase == STEP_WAITING) {
         return false;
@@ -500,7 +494,7 @@ static bool may_restart_databases(const struct reading *r, const struct situatio
     if (step_is_ended(runbook->phase)) {
         return is->now_ms < runbook->ended_wall_ms + r->spec->policy.confirm_ms;
     }
-    return !has_died_in_switchover(r, is, run);
+    return !has_died_in_switchover(r, is);
 }
 
 static void read_move(const struct reading *r, struct situation *is) {
@@ -547,7 +541,7 @@ static void read_move(const struct reading *r, struct situation *is) {
                             r->s->ruling.epoch != execution->epoch;
     is->has_lost_checks =
         move->has_switched && execution->to != is->users && skips_some_check(r, is->users);
-    bool may_restart = may_restart_databases(r, is, run);
+    bool may_restart = may_restart_databases(r, is);
     enum reason lack = (may_restart ? find_set_lack : find_database_lack)(r, is->users, false);
     is->cannot_return = move->has_promoted && r->databases.is_read && lack != REASON_NONE;
     const struct service_readings *readings = &r->input->readings[r->service];

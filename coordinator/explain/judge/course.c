@@ -258,18 +258,17 @@ static void say_turn(const struct course_context *context, uint32_t region) {
 }
 
 /* The undo of a failed switchover may wait for a database that has died with its region. The person
- * who repairs that database must know that the wait ends in a failover. */
+ * who repairs that database must know that the wait may end in a failover. */
 static void say_failover_instead(const struct course_context *context) {
     const struct course *course = context->course;
-    const struct run *run = state_find_before_switch(context->state, context->service);
     uint32_t users = move_users_region(context->s);
     bool awaits_database = course->turn_gate == GATE_DATABASE_TARGET && course->turn_to == users;
-    if (awaits_database && run != NULL && run->phase == RUN_ASKS &&
-        steady_is_voted_down(context->state, context->service, users)) {
+    uint64_t death_ms = before_switch_presumes_death_ms(context->state, context->service);
+    if (awaits_database && death_ms != UINT64_MAX) {
         concern_say(context->course->next,
-                    ". If the database there can't be read at all after %s, Noctua fails over "
-                    "instead, unless you pause the service",
-                    CLOCK_OR_DATE_OF(context->facts, run->asked_wall_ms + run->timeout_ms));
+                    ". If the database there can't be read at all after %s, Noctua tries a "
+                    "failover instead, which can lose writes. To prevent that, pause the service",
+                    CLOCK_OR_DATE_OF(context->facts, death_ms));
     }
 }
 

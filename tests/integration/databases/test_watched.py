@@ -220,7 +220,7 @@ def test_a_failover_follows_if_home_dies_in_a_switchover_and_nobody_answers(tmp_
                                       if row["region"] == EAST), 30, "home's database is silent")
         time.sleep(3)  # every node has read that
         write_scripts(group, dead="")
-        noctua.wait_until(lambda: "fails over instead" in " ".join(group.ctl("status", check=False).stdout.split()),
+        noctua.wait_until(lambda: "a failover instead" in " ".join(group.ctl("status", check=False).stdout.split()),
                           30, "`status` announces the failover")
         assert world.dig() == [noctua.ADDRESSES[EAST]]
         noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[WEST]], 90, "users are sent to the standby")
