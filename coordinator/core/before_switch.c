@@ -12,10 +12,8 @@
 
 #include "base/text.h"
 #include "core/capacity.h"
-#include "core/move.h"
 #include "core/pending.h"
 #include "apply/apply.h"
-#include "core/standing.h"
 #include "core/steady.h"
 #include "words.h"
 
@@ -281,16 +279,6 @@ void before_switch_follow_pauses(struct apply *a) {
 }
 
 /* --- the step and its run --- */
-
-uint64_t before_switch_presumes_death_ms(const struct state *state, uint32_t service) {
-    const struct run *run = state_find_before_switch(state, service);
-    if (run == NULL || run->phase != RUN_ASKS) {
-        return UINT64_MAX;
-    }
-    uint32_t users = move_users_region(&state->services[service]);
-    bool is_alive = standing_is_alive(standing_by_votes(state, service, users));
-    return is_alive ? UINT64_MAX : run->asked_wall_ms + run->timeout_ms;
-}
 
 uint64_t before_switch_end_index(const struct state *state, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];

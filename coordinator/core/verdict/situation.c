@@ -477,26 +477,6 @@ static void read_promotion(const struct reading *r, struct situation *is) {
     note_old_primary(r, kept, is);
 }
 
-/* Whether the users' region has died with its watched database during a switchover, and nobody has
- * answered the page. The undo that is due now needs that database. */
-static bool has_died_in_switchover(const struct reading *r, const struct situation *is) {
-    bool is_unanswered = is->now_ms >= before_switch_presumes_death_ms(r->state, r->service);
-    return is_unanswered && service_databases_are_silent(&r->databases, is->users);
-}
-
-/* Whether `before_switch` may be the reason why a watched database in the users' region doesn't
- * answer. That is so until the runbook's step has ended, and for `confirm` afterwards. */
-static bool may_restart_databases(const struct reading *r, const struct situation *is) {
-    const struct step *runbook = execution_find_step(&r->s->execution, STEP_BEFORE_SWITCH);
-    if (runbook == NULL || runbook->phase == STEP_WAITING) {
-        return false;
-    }
-    if (step_is_ended(runbook->phase)) {
-        return is->now_ms < runbook->ended_wall_ms + r->spec->policy.confirm_ms;
-    }
-    return !has_died_in_switchover(r, is);
-}
-
 static void read_move(const struct reading *r, struct situation *is) {
     const struct execution *execution = &r->s->execution;
     const struct run *run = state_find_before_switch(r->state, r->service);
@@ -541,7 +521,11 @@ static void read_move(const struct reading *r, struct situation *is) {
                             r->s->ruling.epoch != execution->epoch;
     is->has_lost_checks =
         move->has_switched && execution->to != is->users && skips_some_check(r, is->users);
-    bool may_restart = may_restart_databases(r, is);
+    /* The runbook itself may restart the old region's watched databases. */
+    const struct step *runbook = execution_find_step(execution, STEP_BEFORE_SWITCH);
+    bool may_restart = runbook != NULL && runbook->phase != STEP_WAITING &&
+                       (!step_is_ended(runbook->phase) ||
+                        is->now_ms < runbook->ended_wall_ms + r->spec->policy.confirm_ms);
     enum reason lack = (may_restart ? find_set_lack : find_database_lack)(r, is->users, false);
     is->cannot_return = move->has_promoted && r->databases.is_read && lack != REASON_NONE;
     const struct service_readings *readings = &r->input->readings[r->service];

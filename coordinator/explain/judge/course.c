@@ -257,21 +257,6 @@ static void say_turn(const struct course_context *context, uint32_t region) {
     }
 }
 
-/* The undo of a failed switchover may wait for a database that has died with its region. The person
- * who repairs that database must know that the wait may end in a failover. */
-static void say_failover_instead(const struct course_context *context) {
-    const struct course *course = context->course;
-    uint32_t users = move_users_region(context->s);
-    bool awaits_database = course->turn_gate == GATE_DATABASE_TARGET && course->turn_to == users;
-    uint64_t death_ms = before_switch_presumes_death_ms(context->state, context->service);
-    if (awaits_database && death_ms != UINT64_MAX) {
-        concern_say(context->course->next,
-                    ". If the database there can't be read at all after %s, Noctua tries a "
-                    "failover instead, which can lose writes. To prevent that, pause the service",
-                    CLOCK_OR_DATE_OF(context->facts, death_ms));
-    }
-}
-
 /* Describes the turn that is due: Noctua wants to undo the move, or to redirect it to another
  * region. If a gate or a missing approval blocks the turn, the description says so. */
 static void describe_turn(const struct course_context *context) {
@@ -311,7 +296,6 @@ static void describe_turn(const struct course_context *context) {
     }
     say_turn(context, course->turn_to);
     concern_say(course->next, "%s", when);
-    say_failover_instead(context);
 }
 
 /* Looks through the move's steps that are still to come, and finds the first step that state_apply

@@ -202,9 +202,9 @@ def test_a_switchover_that_its_runbook_refuses_is_undone_and_says_why(group):
 
 
 @pytest.mark.slow
-def test_a_failover_follows_if_home_dies_in_a_switchover_and_nobody_answers(tmp_path, world):
-    """The wait for a person is longer than `max_lag_age`."""
-    spec = SPEC.replace("[{run: db.sh promote}]", "{timeout: 35s, steps: [{run: db.sh promote, timeout: 30s}]}")
+def test_a_person_decides_if_home_dies_in_a_switchover_and_its_node_lives(tmp_path, world):
+    """The runbook itself may have stopped home's database, so a failover could lose writes needlessly."""
+    spec = SPEC.replace("[{run: db.sh promote}]", "{timeout: 20s, steps: [{run: db.sh promote, timeout: 20s}]}")
     with running_group(tmp_path / "group", world, install_program) as group:
         group.wait_for_level()
         serve(group, extra=spec)
@@ -220,10 +220,15 @@ def test_a_failover_follows_if_home_dies_in_a_switchover_and_nobody_answers(tmp_
                                       if row["region"] == EAST), 30, "home's database is silent")
         time.sleep(3)  # every node has read that
         write_scripts(group, dead="")
-        noctua.wait_until(lambda: "a failover instead" in " ".join(group.ctl("status", check=False).stdout.split()),
-                          30, "`status` announces the failover")
+        noctua.wait_until(lambda: "gate database_target fails" in " ".join(
+            group.ctl("status", check=False).stdout.split()), 30, "the undo waits for home's database")
+        time.sleep(30)  # longer than the runbook's timeout and a failover's countdown
         assert world.dig() == [noctua.ADDRESSES[EAST]]
-        noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[WEST]], 90, "users are sent to the standby")
+        choices = group.ctl("explain", "nocturnal").stdout
+        command = re.search(r"noctuactl (failover nocturnal .*?) --reason", choices)
+        assert command, choices
+        group.ctl(*command[1].split(), "--reason", "home is dead", "--yes")
+        noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[WEST]], 60, "users are sent to the standby")
 
 
 def test_patronis_settings_as_people_save_them(tmp_path):

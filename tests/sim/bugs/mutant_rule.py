@@ -308,11 +308,6 @@ RULE_MUTANTS = {
         "a switchover's failed runbook waits for a person although the users' region is down",
         in_row("runbook_asks", r"!is_voted_down\(is, is->users\)", "true"),
     ),
-    "undo-awaits-dead-database": clause(
-        "a switchover's undo waits for ever for a watched database that has died with its region",
-        in_situation("return is_unanswered &&", "return false && is_unanswered &&"),
-        features="databases",
-    ),
     # 6. Noctua's own effects are no evidence.
     "restart-counts": clause(
         "a restart by the runbook counts as an outage of the destination",

@@ -1,6 +1,7 @@
 /* A limit explains a fault only if the limit would have forced that fault on a faultless Noctua.
  * How users got into the situation is judged by itself, as a trip or a pause. */
 #include "judge/name_servers.h"
+#include "outside/database.h"
 #include "score_private.h"
 
 static const struct region_sample *final_region(const struct score *score, uint32_t region) {
@@ -152,6 +153,16 @@ static enum score_limit find_limit_of_leaving(const struct score *score, uint32_
     return here->copies < 100 ? LIMIT_FEW_COPIES : LIMIT_NONE;
 }
 
+/* A switchover's runbook has failed, and the users' region is dead except for its nodes. The
+ * runbook itself may have stopped the watched database there, so only a person may order a
+ * failover. */
+static bool has_died_in_switchover(const struct score *score, uint32_t users, uint32_t to) {
+    const struct sample *last = &score->samples[score->count - 1];
+    const struct night_region *regions = score->sim->night.regions;
+    return last->is_ordered && last->destination == to && regions[to].has_failed_run &&
+           regions[users].health == HEALTH_DEAD && database_is_watched(score->sim);
+}
+
 /* What keeps Noctua from going to the region. Some limits hold only while the users' region
  * answers. */
 static enum score_limit find_limit_of_going(const struct score *score, uint32_t zone, uint32_t to) {
@@ -160,6 +171,9 @@ static enum score_limit find_limit_of_going(const struct score *score, uint32_t 
     uint32_t health = score_final_health(score, users);
     if (find_limit_of_checks(score, to) != LIMIT_NONE) {
         return find_limit_of_checks(score, to);
+    }
+    if (has_died_in_switchover(score, users, to)) {
+        return LIMIT_FAILED_RUN;
     }
     if (health == 0 || final_region(score, users)->copies == 0) {
         bool is_fully_ready = !there->has_failed_run && !there->has_quota &&

@@ -283,37 +283,17 @@ TEST(test_a_failed_switchover_that_has_changed_a_role_waits_for_a_person, PLAY) 
     }
 }
 
-/* Returns a group whose failed switchover has almost used up the time for a person's answer. */
-static struct group *leave_unanswered(struct database_reading east, enum opinion_value vote) {
+/* The runbook itself may have stopped the database, whose disk has writes that a failover would
+ * lose. */
+TEST(test_a_failed_switchover_waits_for_the_old_database_to_return, PLAY) {
     struct group *group = fail_switchover();
-    group->database[EAST] = east;
-    play_vote(group, EAST, vote);
-    assert_false(play_lead(group, RUNBOOK_TIMEOUT_MS / 1000 - 2));
-    assert_false(group_service(group)->ruling.is_lost);
-    return group;
-}
-
-/* The undo needs the old database, so it would wait for ever. */
-TEST(test_a_failover_follows_if_the_old_region_has_died_in_a_switchover, PLAY) {
-    struct group *group = leave_unanswered(unknown, OPINION_DOWN);
+    group->database[EAST] = unknown;
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_false(play_lead(group, RUNBOOK_TIMEOUT_MS / 1000 + 4 * CONFIRM_S));
+    group->database[EAST] = primary;
+    read_anew(group);
     assert_true(play_lead(group, 2 * CONFIRM_S));
-    assert_true(group_execution(group)->automatic);
-    assert_int_equal(group_execution(group)->kind, EXECUTION_FAILOVER);
-    assert_int_equal(group_execution(group)->to, WEST);
-}
-
-TEST(test_a_silent_database_alone_leaves_a_failed_switchover_to_a_person, PLAY) {
-    struct group *group = leave_unanswered(unknown, OPINION_UP);
-    assert_false(play_lead(group, 2 * CONFIRM_S));
-    assert_false(group_service(group)->ruling.is_lost);
-}
-
-/* Its disk has writes that a failover would lose. */
-TEST(test_a_database_that_a_failed_switchover_has_stopped_waits_for_a_person, PLAY) {
-    const struct database_reading stopped = {.role = DATABASE_CHANGING, .obstacle = "stopped"};
-    struct group *group = leave_unanswered(stopped, OPINION_DOWN);
-    assert_false(play_lead(group, 2 * CONFIRM_S));
-    assert_false(group_service(group)->ruling.is_lost);
+    assert_int_equal(group_execution(group)->turn, TURN_UNDO);
 }
 
 TEST(test_a_destination_may_be_down_for_as_long_as_its_database_changes, PLAY) {

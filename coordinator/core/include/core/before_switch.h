@@ -38,14 +38,6 @@ const struct started_program *before_switch_stopped_program(const struct state *
 bool before_switch_awaits_program(const struct state *state, const struct run *run,
                                   const struct report *report);
 
-/* Returns the time at which a switchover's failed runbook will have waited for a person for its
- * whole timeout, if the users' region is down. From then on, a watched database there that can't be
- * read counts as dead. Returns UINT64_MAX if no runbook asks, or if the users' region is alive.
- *
- * The wait is long because the runbook may have stopped the database itself. A person could then
- * save the writes that a failover would lose. */
-uint64_t before_switch_presumes_death_ms(const struct state *state, uint32_t service);
-
 /* Returns the log index at which the service's `before_switch` has last ended, or stopped to ask a
  * person. Returns 0 if that was so long ago that the history no longer has the event. */
 uint64_t before_switch_end_index(const struct state *state, uint32_t service);
