@@ -223,6 +223,7 @@ def test_a_person_decides_if_home_dies_in_a_switchover_and_its_node_lives(tmp_pa
         noctua.wait_until(lambda: "gate database_target fails" in " ".join(
             group.ctl("status", check=False).stdout.split()), 30, "the undo waits for home's database")
         time.sleep(30)  # longer than the runbook's timeout and a failover's countdown
+        assert group.detail()["execution"]["kind"] == "switchover"
         assert world.dig() == [noctua.ADDRESSES[EAST]]
         choices = group.ctl("explain", "nocturnal").stdout
         command = re.search(r"noctuactl (failover nocturnal .*?) --reason", choices)

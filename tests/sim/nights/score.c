@@ -210,6 +210,7 @@ void score_take_sample(struct sim *sim) {
     assert(score.count < SCORE_SAMPLE_MAX);
     const struct state *state = world_newest_state(sim);
     const struct execution *execution = &state->services[0].execution;
+    const struct run *run = state_find_before_switch(state, 0);
     struct sim_night *night = &sim->night;
     struct sample *sample = &score.samples[score.count];
     /* An election that begins outside a move is the set's own. A takeover may need several. */
@@ -228,6 +229,8 @@ void score_take_sample(struct sim *sim) {
         .is_upset = night->upset_us != 0 && sim->now_us < night->upset_us + UPSET_US,
         .is_api_down = sim->now_us < sim->target_dead_until_us,
         .is_ordered = !execution->automatic,
+        .switchover_asks =
+            execution->kind == EXECUTION_SWITCHOVER && run != NULL && run->phase == RUN_ASKS,
         .has_late_change = target_last_late_us(sim->target) + SCORE_SAMPLE_US >= sim->now_us,
         .is_by_latch = target_pair_is_armed(sim->target, 0, world_services[0]),
         .evicts = target_latch_evicts(sim->target, world_services[0]),

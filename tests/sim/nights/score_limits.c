@@ -159,7 +159,7 @@ static enum score_limit find_limit_of_leaving(const struct score *score, uint32_
 static bool has_died_in_switchover(const struct score *score, uint32_t users, uint32_t to) {
     const struct sample *last = &score->samples[score->count - 1];
     const struct night_region *regions = score->sim->night.regions;
-    return last->is_ordered && last->destination == to && regions[to].has_failed_run &&
+    return last->switchover_asks && last->destination == to && regions[to].has_failed_run &&
            regions[users].health == HEALTH_DEAD && database_is_watched(score->sim);
 }
 

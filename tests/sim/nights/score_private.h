@@ -47,6 +47,7 @@ struct sample {
     bool is_split;        /* the zones name different regions */
     bool is_unconfirmed;  /* users have moved just as nodes died, and no name server shows it */
     bool is_ordered;      /* the last move is a person's */
+    bool switchover_asks; /* its runbook has failed, and waits for a person */
     bool has_late_change; /* a change of records has just landed that nobody waited for any more */
     bool is_by_latch;     /* DNS answers by an armed pair */
     bool evicts;          /* the latch says to leave home */
