@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "core/pending.h"
 #include "judge/name_servers.h"
 #include "set/set.h"
 
