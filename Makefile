@@ -160,7 +160,7 @@ image: ## the container image noctua:VERSION, with podman or docker on any Linux
 
 fmt: ## format all C files with clang-format
 	@deploy/bootstrap/install test
-	@$(SOURCES) | xargs -0 -r clang-format -i
+	@$(SOURCES) | xargs -0 -r clang-format-22 -i
 
 fmt-check: ## fail if a C file isn't formatted
 	@tests/run format

@@ -5,7 +5,6 @@ project(
   license: 'Apache-2.0',
   meson_version: '>= 1.0.0',
   default_options: [
-    'c_std=gnu11',
     'warning_level=3',
     'buildtype=debugoptimized',
     'b_ndebug=false',
@@ -13,8 +12,23 @@ project(
 )
 
 cc = meson.get_compiler('c')
+least_compilers = {'gcc': '16', 'clang': '22'}
+is_known_compiler = cc.get_id() in least_compilers
+if not is_known_compiler or cc.version().version_compare('< ' + least_compilers[cc.get_id()])
+  error(
+    'Noctua needs GCC 16 or Clang 22, or a later version, but the compiler is @0@ @1@.'.format(
+      cc.get_id(),
+      cc.version(),
+    )
+    + '\nInstall one of them, and name it in CC, such as: make CC=gcc-16'
+    + '\nOr build the container image, which needs only podman or docker: make image',
+  )
+endif
+
 add_project_arguments(
+  '-std=gnu23', # Debian 12's meson doesn't know this value of c_std
   '-D_GNU_SOURCE',
+  '-DHAVE_STDBOOL_H', # without this, ldns's headers redefine bool as signed char
   '-DNOCTUA_VERSION="@0@"'.format(meson.project_version()),
   cc.get_supported_arguments(
     '-Wshadow',
@@ -22,9 +36,10 @@ add_project_arguments(
     '-Wmissing-prototypes',
     '-Wvla',
     '-Wimplicit-fallthrough',
-    '-Wno-gnu-zero-variadic-macro-arguments',
     '-fno-common',
     '-fstack-protector-strong',
+    # An initializer clears the whole of a union, and padding too. Clang does so by itself.
+    '-fzero-init-padding-bits=all',
   ),
   language: 'c',
 )

@@ -5,7 +5,6 @@
 #ifndef CLIENT_CONNECTION_H
 #define CLIENT_CONNECTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

@@ -3,7 +3,6 @@
 #ifndef CLIENT_LINES_H
 #define CLIENT_LINES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -4,7 +4,6 @@
 #ifndef CLIENT_COMMANDS_H
 #define CLIENT_COMMANDS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buffer.h"

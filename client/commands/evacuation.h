@@ -5,7 +5,6 @@
 #define CLIENT_EVACUATION_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/advice.h"

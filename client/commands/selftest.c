@@ -102,7 +102,7 @@ int run_selftest(const struct options *options) {
     Noctua__SelftestRequest request = NOCTUA__SELFTEST_REQUEST__INIT;
     uint64_t chance = entropy_u64(&entropy_system);
     char id[SELFTEST_ID_LENGTH + 1];
-    _Static_assert(SELFTEST_ID_LENGTH == 2 * sizeof chance, "two digits for each byte");
+    static_assert(SELFTEST_ID_LENGTH == 2 * sizeof chance, "two digits for each byte");
     text_to_hex(&chance, sizeof chance, id);
     request.id = id;
     request.zone = request_text(options->arguments[0]);

@@ -52,6 +52,7 @@ static int read_into(const char *path, struct buffer *ret) {
     if (file == NULL) {
         return complain_with(EXIT_USAGE, "%s: %s", path, strerror(errno));
     }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Stream): a read after the end or an error is harmless */
     while ((got = fread(chunk, 1, sizeof chunk, file)) > 0 && !ret->failed) {
         (void)buffer_append(ret, chunk, got);
     }
@@ -60,6 +61,7 @@ static int read_into(const char *path, struct buffer *ret) {
     if (file != stdin) {
         (void)fclose(file);
     }
+    /* NOLINTNEXTLINE(clang-analyzer-unix.Stream): fopen() never returns stdin */
     if (broken) {
         return complain_with(EXIT_USAGE, "%s: %s", path, strerror(reason));
     }

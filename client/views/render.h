@@ -3,7 +3,6 @@
 #define CLIENT_RENDER_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -49,8 +49,8 @@ static struct aws_bucket *find_bucket(struct aws_budget *budget, const struct aw
 
 uint64_t aws_budget_take(struct aws_budget *budget, const struct aws_quota *quota,
                          enum aws_need need, uint64_t now_ms) {
-    static const uint64_t reserves_ms[AWS_NEED_COUNT] = {
-        [AWS_NEED_READ_FOR_CHANGE] = 1500, [AWS_NEED_LOOK] = 3000};
+    static const uint64_t reserves_ms[AWS_NEED_COUNT] = {[AWS_NEED_READ_FOR_CHANGE] = 1500,
+                                                         [AWS_NEED_LOOK] = 3000};
     assert(need < AWS_NEED_COUNT);
     unsigned per_s = quota->service->requests_per_s;
     if (per_s == 0) {

@@ -2,7 +2,6 @@
  * into a shell. base/advice.h explains the syntax of a row. */
 #include "base/advice.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "base/shell_words.h"

@@ -1,7 +1,7 @@
 /* Looks up the columns of alarms.def. See base/alarm.h. */
 #include "base/alarm.h"
 
-_Static_assert(ALARM_COUNT <= 64, "a set of alarms fits a uint64_t");
+static_assert(ALARM_COUNT <= 64, "a set of alarms fits a uint64_t");
 
 static const struct {
     const char *word, *doc;

@@ -12,7 +12,7 @@
 struct arena_chunk {
     struct arena_chunk *next;
     size_t size_bytes, used_bytes;
-    _Alignas(ARENA_ALIGNMENT) unsigned char bytes[];
+    alignas(ARENA_ALIGNMENT) unsigned char bytes[];
 };
 
 static void *allocator_alloc(void *context, size_t size_bytes) {

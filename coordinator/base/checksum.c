@@ -12,8 +12,8 @@
 #define TRAILER_BYTES (1 + sizeof TEXT_MARKER - 1 + HEX_DIGITS + 1)
 #define JSON_HEAD_BYTES (sizeof JSON_MARKER - 1 + HEX_DIGITS + 2)
 
-_Static_assert(TRAILER_BYTES == CHECKSUM_BYTES && JSON_HEAD_BYTES - 1 == CHECKSUM_JSON_BYTES,
-               "the sizes in the header");
+static_assert(TRAILER_BYTES == CHECKSUM_BYTES && JSON_HEAD_BYTES - 1 == CHECKSUM_JSON_BYTES,
+              "the sizes in the header");
 
 uint32_t checksum_of(const char *bytes, size_t size_bytes) {
     uint32_t hash = UINT32_C(0x811c9dc5);

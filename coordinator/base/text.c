@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -194,8 +195,7 @@ static const char *read_digits(const char *text, uint64_t *ret_value) {
     uint64_t value = 0;
     const char *at = text;
     for (; *at >= '0' && *at <= '9'; at++) {
-        if (__builtin_mul_overflow(value, 10, &value) ||
-            __builtin_add_overflow(value, (uint64_t)(*at - '0'), &value)) {
+        if (ckd_mul(&value, value, 10) || ckd_add(&value, value, (uint64_t)(*at - '0'))) {
             return NULL;
         }
     }
@@ -249,8 +249,7 @@ bool text_to_duration_ms(const char *text, uint64_t *ret_ms) {
         }
         size_t unit = at == NULL ? DURATION_UNIT_COUNT : find_duration_unit(at);
         if (unit == DURATION_UNIT_COUNT || unit < next ||
-            __builtin_mul_overflow(value, duration_units[unit].factor, &value) ||
-            __builtin_add_overflow(sum, value, &sum)) {
+            ckd_mul(&value, value, duration_units[unit].factor) || ckd_add(&sum, sum, value)) {
             return false;
         }
         at += strlen(duration_units[unit].suffix);

@@ -21,7 +21,7 @@ enum {
     AT_NODE = AT_CLUSTER + NAME_SIZE,
     AT_STATE = AT_NODE + NAME_SIZE,
 };
-_Static_assert(AT_STATE == CODEC_BACKUP_HEAD_BYTES, "another layout needs another version");
+static_assert(AT_STATE == CODEC_BACKUP_HEAD_BYTES, "another layout needs another version");
 
 static const char magic[AT_VERSION] = "noctua backup\n";
 

@@ -5,8 +5,8 @@
 #include "core/command.h"
 #include "noctua.pb-c.h"
 
-#define PLAN_STEP __typeof__(((struct plan *)0)->steps[0])
-#define MEMBER(member) __typeof__(((struct command *)0)->member)
+#define PLAN_STEP typeof(((struct plan *)0)->steps[0])
+#define MEMBER(member) typeof(((struct command *)0)->member)
 
 /* clang-format off */
 DEFINE_TABLE(gate_reading_table, struct gate_reading, gate_reading,

@@ -32,11 +32,11 @@
  * missing initializer. tests/unit/codec/test_tables.c compares their order and their types. */
 #pragma GCC diagnostic error "-Wmissing-field-initializers"
 #define MESSAGE SPEC_JOIN(SPEC_STRUCT, _message)
-#define ONE(name) (__typeof__(MESSAGE.name))0,
+#define ONE(name) (typeof(MESSAGE.name))0,
 #define REPEATED(name) ONE(n_##name) ONE(name)
 
 /* clang-format off */
-#define ON_BEGIN(Message) __attribute__((unused)) static const Noctua__##Message MESSAGE = {{0},
+#define ON_BEGIN(Message) [[maybe_unused]] static const Noctua__##Message MESSAGE = {{0},
 #define ON_SCALAR(name, ...) ONE(name)
 #define ON_TEXT(name, ...) ONE(name)
 #define ON_STRUCT(name, ...) ONE(name)

@@ -8,7 +8,7 @@
 #include "noctua.pb-c.h"
 
 /* Every node's opinion about one region. */
-#define OPINION_ROW __typeof__(((struct service *)0)->opinions[0])
+#define OPINION_ROW typeof(((struct service *)0)->opinions[0])
 
 /* clang-format off */
 static DEFINE_TABLE(node_table, struct node, node,

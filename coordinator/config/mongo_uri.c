@@ -122,7 +122,6 @@ __attribute__((format(printf, 2, 3))) static void object(struct mongo_uri *uri, 
         return;
     }
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): the line above has set it */
     (void)vsnprintf(uri->objection, sizeof uri->objection, format, arguments);
     va_end(arguments);
 }

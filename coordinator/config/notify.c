@@ -17,10 +17,8 @@ static const char *const severity_words[] = {"P0", "P1", "P2", "P3", NULL};
 
 #define AT(member) VALUE_AT(struct notify_receiver, member)
 #define DELAY_ROW(severity, words)                                                                 \
-    {                                                                                              \
-        "delay." #severity, VALUE_DURATION, AT(delay_ms[SEVERITY_##severity]),                     \
-            .high = DELAY_MAX_MS, .standard = "0s", .doc = (words)                                 \
-    }
+    {"delay." #severity,   VALUE_DURATION,   AT(delay_ms[SEVERITY_##severity]),                    \
+     .high = DELAY_MAX_MS, .standard = "0s", .doc = (words)}
 /* The kinds come first, in the order of enum receiver_kind. */
 static const struct value_row receiver_rows[] = {
     {"slack", VALUE_TEXT, AT(slack),

@@ -82,8 +82,8 @@ static const struct {
 #undef X
 };
 
-_Static_assert(FLAP_MAX == 5 && FLAP_WINDOW_MS == 1800000 && FLAP_CONFIRM_FACTOR == 4,
-               "gate.h says so");
+static_assert(FLAP_MAX == 5 && FLAP_WINDOW_MS == 1800000 && FLAP_CONFIRM_FACTOR == 4,
+              "gate.h says so");
 
 const char *gate_word(enum gate gate) {
     return (unsigned)gate < GATE_COUNT ? gate_table[gate].word : "?";

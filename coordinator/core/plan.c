@@ -45,9 +45,9 @@ static const char *number_suffix(uint32_t index) {
     return suffixes[index];
 }
 
-_Static_assert(ZONE_MAX <= 8 && DEBT_MAX <= 8, "each zone and debt has a suffix");
-_Static_assert(1 + DEBT_MAX + ZONE_MAX + 2 + 6 + CAPACITY_MAX + 1 <= STEP_MAX,
-               "every derived plan fits");
+static_assert(ZONE_MAX <= 8 && DEBT_MAX <= 8, "each zone and debt has a suffix");
+static_assert(1 + DEBT_MAX + ZONE_MAX + 2 + 6 + CAPACITY_MAX + 1 <= STEP_MAX,
+              "every derived plan fits");
 
 /* Appends a step such as "scale-app" or "lower-app" for each capacity in the bitmask. */
 static void add_scaling_steps(const struct spec_service *spec, enum step_kind kind,

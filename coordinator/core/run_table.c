@@ -86,7 +86,7 @@ static uint32_t rank_working(const struct state *state, const struct run *run) {
     return run_is_before_switch(run) ? 0 : 1 + (uint32_t)run->scheduled;
 }
 
-_Static_assert(RUN_MAX >= SERVICE_MAX, "all services can move at once");
+static_assert(RUN_MAX >= SERVICE_MAX, "all services can move at once");
 
 uint32_t run_find_place_for_move(const struct state *state, const struct spec_runbook *runbook) {
     uint32_t run_index = run_find_place(state, runbook, false);

@@ -18,13 +18,13 @@ static uint32_t find_named(const void *items, size_t item_size, uint32_t count, 
     return NONE_INDEX;
 }
 
-_Static_assert(offsetof(struct spec_region, name) == 0, "find_named relies on it");
-_Static_assert(offsetof(struct spec_service, name) == 0, "find_named relies on it");
-_Static_assert(offsetof(struct spec_capacity, name) == 0, "find_named relies on it");
-_Static_assert(offsetof(struct spec_runbook, name) == 0, "find_named relies on it");
-_Static_assert(offsetof(struct spec_zone, id) == 0, "find_named relies on it");
-_Static_assert(offsetof(struct spec_check, name) == 0, "find_named relies on it");
-_Static_assert(offsetof(struct spec_run_input, name) == 0, "find_named relies on it");
+static_assert(offsetof(struct spec_region, name) == 0, "find_named relies on it");
+static_assert(offsetof(struct spec_service, name) == 0, "find_named relies on it");
+static_assert(offsetof(struct spec_capacity, name) == 0, "find_named relies on it");
+static_assert(offsetof(struct spec_runbook, name) == 0, "find_named relies on it");
+static_assert(offsetof(struct spec_zone, id) == 0, "find_named relies on it");
+static_assert(offsetof(struct spec_check, name) == 0, "find_named relies on it");
+static_assert(offsetof(struct spec_run_input, name) == 0, "find_named relies on it");
 
 uint32_t spec_find_region(const struct spec *spec, const char *name) {
     return find_named(spec->regions, sizeof *spec->regions, spec->region_count, name);

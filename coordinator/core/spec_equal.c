@@ -9,7 +9,7 @@
 /* Each struct TAG gets a function TAG_is_equal(a, b, region_count). */
 /* NOLINTBEGIN(bugprone-macro-parentheses): the name of a member can't stand in parentheses. */
 #define ON_BEGIN(Message)                                                                          \
-    __attribute__((unused)) static bool SPEC_JOIN(SPEC_STRUCT, _is_equal)(                         \
+    [[maybe_unused]] static bool SPEC_JOIN(SPEC_STRUCT, _is_equal)(                                \
         const struct SPEC_STRUCT *a, const struct SPEC_STRUCT *b, uint32_t region_count) {         \
         (void)region_count;                                                                        \
         bool equal = true;

@@ -3,7 +3,6 @@
 #ifndef ENDPOINTS_PATHS_H
 #define ENDPOINTS_PATHS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "endpoints/view.h"

@@ -4,7 +4,6 @@
 #define ENDPOINTS_REQUEST_H
 
 #include <http_parser.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -50,7 +50,7 @@ static struct task *find_or_create_task(struct executor *executor, const struct 
 }
 
 static void on_effect(void *context, const struct effect *effect) {
-    static void (*const rounds[EFFECT_KIND_COUNT])(struct task * task, uint32_t service) = {
+    static void (*const rounds[EFFECT_KIND_COUNT])(struct task *task, uint32_t service) = {
         [EFFECT_SWITCH] = task_switch,         [EFFECT_INTEND] = task_intend,
         [EFFECT_ATTEMPT] = task_attempt_first, [EFFECT_OUTLAST] = task_outlast,
         [EFFECT_RESOLVE] = task_resolve,

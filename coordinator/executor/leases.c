@@ -14,7 +14,7 @@ uint64_t leases_outlasting_ms(uint64_t length_ms) {
     return length_ms + length_ms / 100 + 1;
 }
 
-_Static_assert(SERVICE_MAX <= 64, "a bit for every service");
+static_assert(SERVICE_MAX <= 64, "a bit for every service");
 
 bool leases_see_leader(struct leases *leases, uint64_t now_ms) {
     bool was_away = leases->led_ms == 0 || now_ms - leases->led_ms > AWAY_MS;

@@ -30,8 +30,8 @@
  * it caches the results for at most this many programs. */
 #define CHECKED_MAX 64
 
-_Static_assert(RUN_TEXT_SIZE <= PROGRAM_COMMAND_SIZE && RUN_MAX <= PROGRAM_RUNNING_MAX,
-               "every run can start its program");
+static_assert(RUN_TEXT_SIZE <= PROGRAM_COMMAND_SIZE && RUN_MAX <= PROGRAM_RUNNING_MAX,
+              "every run can start its program");
 
 static bool runs_here(const struct run *run, uint64_t node_id) {
     const struct run_step *step = &run->steps[run->step];

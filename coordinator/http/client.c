@@ -393,8 +393,8 @@ static void end_all(struct http_client *http) {
     /* A callback may send another request. This loop ends that request too. */
     while (!LIST_EMPTY(&http->calls)) {
         struct call *call = LIST_FIRST(&http->calls);
-        error_set(&call->response.error, ERROR_CANCELLED, "cancelled");
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): call_finish unlinks the call that it frees */
+        error_set(&call->response.error, ERROR_CANCELLED, "cancelled");
         call_finish(call);
     }
     http_multi_close(&http->multi, on_part_closed, http);

@@ -91,7 +91,7 @@ void node_begin_pollers(struct noctuad *node) {
           .tick_ms = 500,
           .feature = FEATURE_SERVED_OUTAGES}},
     };
-    _Static_assert(ARRAY_LENGTH(table) == NODE_POLLER_COUNT, "node->pollers holds every row");
+    static_assert(ARRAY_LENGTH(table) == NODE_POLLER_COUNT, "node->pollers holds every row");
     for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
         node->pollers[i] = table[i].poller;
         poller_begin(table[i].poller, &table[i].schedule);

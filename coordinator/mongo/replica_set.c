@@ -456,10 +456,10 @@ bool replica_set_has_members(const struct replica_set *set, uint32_t region) {
     return false;
 }
 
-bool set_member_is_electable(const struct set_member *of) {
-    const struct mongo_config_member *member = &of->config;
-    return member->priority_milli > 0 && member->votes && !member->hidden && member->delay_s == 0 &&
-           !member->arbiter;
+bool set_member_is_electable(const struct set_member *member) {
+    const struct mongo_config_member *config = &member->config;
+    return config->priority_milli > 0 && config->votes && !config->hidden && config->delay_s == 0 &&
+           !config->arbiter;
 }
 
 /* --- as a report tells it --- */

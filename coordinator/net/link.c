@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "peers_private.h"
 
-_Static_assert(PEERS_HOST_SIZE <= RESOLVER_NAME_SIZE, "the resolver takes each peer's name");
+static_assert(PEERS_HOST_SIZE <= RESOLVER_NAME_SIZE, "the resolver takes each peer's name");
 
 static void begin_attempt(struct link *link);
 

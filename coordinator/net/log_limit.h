@@ -4,7 +4,6 @@
 #ifndef NET_LOG_LIMIT_H
 #define NET_LOG_LIMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

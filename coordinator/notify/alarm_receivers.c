@@ -15,7 +15,7 @@ static const struct {
     bool is_url;
 } receivers_table[ALARM_SECRET_MAX] = {
 #define RECEIVER(key, from, to, is_url)                                                            \
-    { key, offsetof(struct node_config, from), offsetof(struct pager_receivers, to), is_url }
+    {key, offsetof(struct node_config, from), offsetof(struct pager_receivers, to), is_url}
     RECEIVER("alarm.pagerduty", alarm.pagerduty, pagerduty_key, false),
     RECEIVER("alarm.pagerduty_url", alarm.pagerduty_url, pagerduty_url, true),
     RECEIVER("alarm.url", alarm.url, webhook_url, true),

@@ -304,7 +304,7 @@ void alarms_judge(struct alarms *alarms, const struct facts *facts) {
 
 uint32_t alarms_test(struct alarms *alarms, const char *actor, uint64_t for_ms,
                      struct receiver_answer answers[ALARM_ANSWER_MAX]) {
-    _Static_assert(ALARM_ANSWER_MAX == INCIDENT_RECEIVER_COUNT + 1, "one more for a secret");
+    static_assert(ALARM_ANSWER_MAX == INCIDENT_RECEIVER_COUNT + 1, "one more for a secret");
     const struct incident_key key = {ALARM_TEST, ""};
     if (for_ms != 0) {
         char detail[PAGER_DETAIL_SIZE] = "", time[TEXT_DURATION_SIZE];

@@ -4,7 +4,6 @@
 #define NOTIFY_DELIVERY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "http/client.h"

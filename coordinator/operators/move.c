@@ -271,7 +271,7 @@ static bool find_repeated(const struct operator_request *request, const struct f
 }
 
 #define X(number, NAME, ...)                                                                       \
-    _Static_assert((number) == NOCTUA__MOVE_REQUEST__KIND__##NAME, "one number for each kind");
+    static_assert((number) == NOCTUA__MOVE_REQUEST__KIND__##NAME, "one number for each kind");
 #include "core/executions.def"
 #undef X
 

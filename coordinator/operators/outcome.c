@@ -2,7 +2,6 @@
 #include "outcome.h"
 
 #include <assert.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -74,7 +73,7 @@ static const struct {
     [CORE_NO_RUN] = {EXIT_CODE_USAGE, "See ", advice_runs, ""},
 };
 
-_Static_assert(CORE_NO_RUN + 1 == CORE_ERROR_COUNT, "a new error needs a row above");
+static_assert(CORE_NO_RUN + 1 == CORE_ERROR_COUNT, "a new error needs a row above");
 
 enum exit_code outcome_exit_code(enum core_error error) {
     assert((unsigned)error < CORE_ERROR_COUNT && outcomes[error].next != NULL);

@@ -22,7 +22,7 @@
 
 /* Returns the service that a request is about, or NONE_INDEX if it is about none or all. */
 static uint32_t service_of(const Noctua__Request *message, const struct facts *facts) {
-    const char *name = "";
+    const char *name;
     switch (message->body_case) {
     case NOCTUA__REQUEST__BODY_MOVE:
         name = message->move->service;

@@ -61,7 +61,7 @@ static const struct {
     [SELFTEST_FOREIGN] = {"foreign", "somebody else has written to the test's names"},
     [SELFTEST_YIELDED] = {"yielded", "stopped for a service's move: run the test again"},
 };
-_Static_assert(SELFTEST_LIMIT_MS == 120000, "the text of SELFTEST_LATE names the limit");
+static_assert(SELFTEST_LIMIT_MS == 120000, "the text of SELFTEST_LATE names the limit");
 
 /* --- the plan --- */
 

@@ -9,7 +9,6 @@
 #define OPERATORS_SERVER_PRIVATE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -35,14 +35,14 @@ static json_t *changes(const struct spec *old, const struct spec *new) {
     json_t *added = json_array();
     json_t *removed = json_array();
     json_t *changed = json_array();
-    for (uint32_t i = 0; new != NULL &&i < new->service_count; i++) {
+    for (uint32_t i = 0; new != NULL && i < new->service_count; i++) {
         uint32_t was = spec_find_service(old, new->services[i].name);
         if (was == NONE_INDEX || service_differs(old, was, new, i)) {
             (void)json_array_append_new(was == NONE_INDEX ? added : changed,
                                         json_string(new->services[i].name));
         }
     }
-    for (uint32_t i = 0; new != NULL &&i < old->service_count; i++) {
+    for (uint32_t i = 0; new != NULL && i < old->service_count; i++) {
         if (spec_find_service(new, old->services[i].name) == NONE_INDEX) {
             (void)json_array_append_new(removed, json_string(old->services[i].name));
         }

@@ -50,6 +50,7 @@ static uint64_t list_files(DIR *folder, struct kept_file files[FILE_MAX], size_t
     for (const struct dirent *entry = readdir(folder); entry != NULL; entry = readdir(folder)) {
         struct stat status;
         int fd =
+            /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() can't fail here */
             openat(dirfd(folder), entry->d_name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
         if (fd < 0) {
             continue;
@@ -81,6 +82,7 @@ static bool make_room(DIR *folder) {
     uint64_t total = list_files(folder, files, &count);
     qsort(files, count, sizeof files[0], compare_oldest_first);
     for (size_t i = 0; i < count && total > most; i++) {
+        /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() can't fail here */
         total -= unlinkat(dirfd(folder), files[i].name, 0) == 0 ? files[i].bytes : 0;
     }
     free(files);

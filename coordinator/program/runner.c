@@ -75,7 +75,7 @@ static void save(struct runner *r) {
 
 /* --- the program --- */
 
-static _Noreturn void become_program(char **arguments, int output, int failure) {
+[[noreturn]] static void become_program(char **arguments, int output, int failure) {
     sigset_t none;
     (void)sigemptyset(&none);
     (void)sigprocmask(SIG_SETMASK, &none, NULL);

@@ -145,7 +145,7 @@ long syscall(long number, ...) {
     va_list list;
     va_start(list, number);
     for (int i = 0; i < 6; i++) {
-        arguments[i] = va_arg(list, long); /* NOLINT(clang-analyzer-valist.Uninitialized): is */
+        arguments[i] = va_arg(list, long);
     }
     va_end(list);
     /* NOLINTNEXTLINE(performance-no-int-to-ptr): the argument is a pointer */

@@ -16,8 +16,6 @@
 #ifndef REPLICA_KERNEL_AIO_H
 #define REPLICA_KERNEL_AIO_H
 
-#include <stdbool.h>
-
 /* Turns on or off the measures that keep libraft's disk I/O from blocking the event loop (listed at
  * the top of this file). Only benchmarks turn them off. Calling this function also makes the linker
  * include kernel_aio.c. */

@@ -8,8 +8,8 @@
 #include "entry.h"
 #include "replica_private.h"
 
-_Static_assert(REPLICA_COMMAND_BYTES_MAX + ENTRY_HEAD_BYTES + 64 <= WIRE_ENTRY_BYTES_MAX,
-               "the largest command fits into an entry that a message may carry");
+static_assert(REPLICA_COMMAND_BYTES_MAX + ENTRY_HEAD_BYTES + 64 <= WIRE_ENTRY_BYTES_MAX,
+              "the largest command fits into an entry that a message may carry");
 
 static void finish_proposal(struct replica *replica, struct proposal *proposal,
                             enum error_code code) {

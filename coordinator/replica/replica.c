@@ -118,7 +118,6 @@ void replica_fail(struct replica *replica, enum error_code code, const char *for
     replica->failed = true;
     replica->failure.code = code;
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): the line above has set it */
     (void)vsnprintf(replica->failure.message, sizeof replica->failure.message, format, arguments);
     va_end(arguments);
     replica_wake(replica);

@@ -43,7 +43,7 @@
 #define LOADED_NODE_MAX 64
 #define SEGMENT_KIB (8 * 1024) /* raft_uv's size of a segment; io.capacity counts KiB */
 #define CONTAINER_OF(pointer, type, member)                                                        \
-    ((type *)(void *)((char *)(pointer)-offsetof(type, member)))
+    ((type *)(void *)((char *)(pointer) - offsetof(type, member)))
 
 /* A proposal, from replica_propose to its callback. */
 struct proposal {

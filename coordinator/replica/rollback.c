@@ -34,7 +34,7 @@
 #define MARK_WORDS 6                         /* id, UUID (two), boot, term, held */
 #define MARKS_WORDS (PEERS_MAX * MARK_WORDS) /* unused words are zero */
 
-_Static_assert(MARKS_WORDS <= SLOTS_WORD_MAX, "all peers fit into a slot");
+static_assert(MARKS_WORDS <= SLOTS_WORD_MAX, "all peers fit into a slot");
 
 enum error_code replica_open_peer_marks(struct replica *replica, struct error *error) {
     uint64_t words[MARKS_WORDS];

@@ -17,7 +17,7 @@
 #define HEAD_WORDS 2   /* magic and sequence; the checksum follows the owner's words */
 #define SLOT_WORDS (SLOT_BYTES / sizeof(uint64_t))
 
-_Static_assert(HEAD_WORDS + SLOTS_WORD_MAX + 1 == SLOT_WORDS, "a slot is a sector");
+static_assert(HEAD_WORDS + SLOTS_WORD_MAX + 1 == SLOT_WORDS, "a slot is a sector");
 
 static uint64_t check_of(const uint64_t words[], size_t count) {
     uint64_t hash = UINT64_C(0xcbf29ce484222325); /* FNV-1a over the words */

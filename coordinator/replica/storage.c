@@ -390,6 +390,7 @@ static enum error_code check_log_rights(const struct storage *storage, struct er
         const char *name = entry->d_name;
         bool is_written = text_starts_with(name, "metadata") || text_starts_with(name, "open-");
         if ((is_written || name[0] == '0') &&
+            /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() can't fail here */
             faccessat(dirfd(stream), name, is_written ? R_OK | W_OK : R_OK, 0) != 0 &&
             errno == EACCES) {
             code =

@@ -22,7 +22,6 @@
 #define REPLICA_STORAGE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

@@ -29,6 +29,7 @@ static bool has_open(const char *pid, const struct stat *wanted) {
     for (const struct dirent *entry; !has && (entry = readdir(files)) != NULL;) {
         struct stat found;
         has =
+            /* NOLINTNEXTLINE(clang-analyzer-unix.StdCLibraryFunctions): dirfd() can't fail here */
             fstatat(dirfd(files), entry->d_name, &found, 0) == 0 &&
             found.st_ino == wanted->st_ino &&
             (S_ISSOCK(wanted->st_mode) ? S_ISSOCK(found.st_mode) : found.st_dev == wanted->st_dev);

@@ -431,7 +431,7 @@ void inspector_add_fences(const struct inspector *inspector, struct policy_input
     }
 }
 
-_Static_assert(REGION_MAX <= 16, "stray_to has a bit for each region");
+static_assert(REGION_MAX <= 16, "stray_to has a bit for each region");
 
 void inspector_stray_zones(const struct inspector *inspector,
                            uint8_t ret[SERVICE_MAX][REGION_MAX]) {

@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-static _Noreturn void usage(const char *program) {
+[[noreturn]] static void usage(const char *program) {
     (void)fprintf(stderr,
                   "usage: %s -e HOST:PORT[,HOST:PORT...] -t TLS_DIRECTORY [-s SERVICE]\n"
                   "       [-c CLIENTS (1..%d)] [-d SECONDS (1..600)] [-f (first write only)]\n",

@@ -3,7 +3,6 @@
 #ifndef BENCH_LOAD_H
 #define BENCH_LOAD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define LOAD_CLIENT_MAX 128

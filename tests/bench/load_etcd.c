@@ -34,7 +34,7 @@ static struct load_options options;
 static struct curl_slist *headers;
 static CURLM *multi;
 
-static _Noreturn void die(const char *what, const char *why) {
+[[noreturn]] static void die(const char *what, const char *why) {
     (void)fprintf(stderr, "load-etcd: %s: %s\n", what, why);
     exit(1);
 }

@@ -49,7 +49,7 @@ struct load {
     bool over;
 };
 
-static _Noreturn void die(const char *what, const char *why) {
+[[noreturn]] static void die(const char *what, const char *why) {
     (void)fprintf(stderr, "load-noctua: %s: %s\n", what, why);
     exit(1);
 }

@@ -64,7 +64,8 @@ static size_t note_removed(struct folder *folder) {
     return count;
 }
 
-/* NOLINTBEGIN(cert-err34-c): a name is compared with what libraft would print for its numbers */
+/* A name is compared with what libraft would print for its numbers.
+ * NOLINTBEGIN(cert-err34-c,bugprone-unchecked-string-to-number-conversion) */
 static bool is_closed(const char *name, uint64_t *first, uint64_t *last) {
     char printed[64] = "";
     return sscanf(name, "%" SCNu64 "-%" SCNu64, first, last) == 2 &&
@@ -82,7 +83,7 @@ static uint64_t newest_snapshot(const struct folder *folder) {
     }
     return newest;
 }
-/* NOLINTEND(cert-err34-c) */
+/* NOLINTEND(cert-err34-c,bugprone-unchecked-string-to-number-conversion) */
 
 static bool has_entry(const struct folder *folder, uint64_t index) {
     uint64_t first = 0, last = 0;

@@ -18,7 +18,9 @@
 static const uint8_t *answer;
 static size_t answer_bytes;
 static bool goes_back; /* a watch that is taken up again, to what was shown */
-static struct connection { bool open; } only_connection;
+static struct connection {
+    bool open;
+} only_connection;
 
 enum error_code connection_create(const char *endpoints, const char *tls, const char *id,
                                   uint64_t timeout_ms, struct connection **ret_connection,

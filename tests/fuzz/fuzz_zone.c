@@ -87,8 +87,9 @@ static void make_state(const struct spec_service *service, uint32_t zone,
     assert(xml_parse(text.data, text.size_bytes, &document, &error) == ERROR_OK);
     const struct xml_node *node = xml_first_child(&document, xml_root(&document));
     for (; node != NULL; node = xml_next(&document, node)) {
-        assert(zone_record_read(&document, node, &records->items[records->count++], &error) ==
+        assert(zone_record_read(&document, node, &records->items[records->count], &error) ==
                ERROR_OK);
+        records->count++;
     }
     assert(zone_records_to_blob(records, ret, &error) == ERROR_OK);
     zone_records_destroy(records);

@@ -5,7 +5,6 @@
  * FUZZ_MESSAGE is the descriptor's name, FUZZ_MODE_BYTES how many bytes stand before the message.
  */
 #include <assert.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

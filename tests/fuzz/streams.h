@@ -3,7 +3,6 @@
 #ifndef TESTS_FUZZ_STREAMS_H
 #define TESTS_FUZZ_STREAMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -23,7 +23,7 @@ static const struct {
 #undef X
 };
 
-static _Noreturn void fail(const char *what, const char *where) {
+[[noreturn]] static void fail(const char *what, const char *where) {
     (void)fprintf(stderr, "alarm_table: %s: %s\n", what, where);
     exit(1);
 }

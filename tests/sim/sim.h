@@ -11,7 +11,6 @@
 #ifndef SIM_SIM_H
 #define SIM_SIM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -219,7 +218,7 @@ const char *sim_staging_text(enum sim_staging staging);
 void sim_say(struct sim *sim, const char *who, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Never returns. */
-_Noreturn void sim_broken(struct sim *sim, const char *invariant, const char *format, ...)
+[[noreturn]] void sim_broken(struct sim *sim, const char *invariant, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* --- nodes (node.c) --- */

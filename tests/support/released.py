@@ -85,6 +85,14 @@ def copy_whole(source, target):
     Path(shutil.copy(source, f"{target}.new")).rename(target)
 
 
+def compiler_of(source):
+    """Releases before 0.7.0 were written for Debian's GCC. Later ones choose their compiler."""
+    chooser = source / "deploy/bootstrap/compiler"
+    if not chooser.exists():
+        return "/usr/bin/gcc"
+    return subprocess.check_output(["bash", "-c", '. "$0" && compiler_choose', chooser], text=True).strip()
+
+
 def build(commit, directory):
     """The daemon and the client alone, hardly optimised, with this tree's libraft. `git archive` only reads."""
     source = directory / "source"
@@ -104,5 +112,5 @@ def build(commit, directory):
         ["ninja", "-C", directory / "build", *TARGETS.values()],
     ):
         done = subprocess.run(step, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              check=False)
+                              env={**os.environ, "CC": compiler_of(source)}, check=False)
         assert done.returncode == 0, f"{step}: {done.stdout[-3000:]}"

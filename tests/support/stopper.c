@@ -17,7 +17,6 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +29,7 @@
 #define LINE "%1023[^\n] "
 
 /* The C library's own function. ISO C has no conversion from dlsym's result. */
-#define REAL(function) (__extension__(__typeof__(&(function))) dlsym(RTLD_NEXT, #function))
+#define REAL(function) (__extension__(typeof(&(function))) dlsym(RTLD_NEXT, #function))
 
 static FILE *open_control(const char *name, const char *mode) {
     char path[PATH_MAX];
@@ -168,7 +167,6 @@ long syscall(long number, ...) {
     va_list arguments;
     va_start(arguments, number);
     for (size_t i = 0; i < sizeof words / sizeof words[0]; i++) {
-        /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): va_start has set it */
         words[i] = va_arg(arguments, long);
     }
     va_end(arguments);

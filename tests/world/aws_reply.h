@@ -2,8 +2,6 @@
 #ifndef WORLD_AWS_REPLY_H
 #define WORLD_AWS_REPLY_H
 
-#include <stdbool.h>
-
 #include "base/buffer.h"
 
 struct http_exchange;

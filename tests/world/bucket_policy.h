@@ -5,7 +5,6 @@
 #define WORLD_BUCKET_POLICY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 
 #include "aws_reply.h"
 

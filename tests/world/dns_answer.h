@@ -5,7 +5,6 @@
 #ifndef WORLD_DNS_ANSWER_H
 #define WORLD_DNS_ANSWER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef WORLD_DNS_MESSAGE_H
 #define WORLD_DNS_MESSAGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef WORLD_EKS_TOKEN_H
 #define WORLD_EKS_TOKEN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "credentials.h"

@@ -4,7 +4,6 @@
 #define WORLD_FAULTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef WORLD_HEALTH_CHECK_H
 #define WORLD_HEALTH_CHECK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -18,10 +18,12 @@ static const struct health_field {
     uint64_t low, high;
 } health_fields[] = {
 #define FIELD(name, kind, member, low, high)                                                       \
-    {                                                                                              \
-        name, kind, offsetof(struct health_config, member),                                        \
-            sizeof(((struct health_config *)0)->member), low, high                                 \
-    }
+    {name,                                                                                         \
+     kind,                                                                                         \
+     offsetof(struct health_config, member),                                                       \
+     sizeof(((struct health_config *)0)->member),                                                  \
+     low,                                                                                          \
+     high}
     FIELD("Port", HEALTH_NUMBER, port, 1, 65535),
     FIELD("Type", HEALTH_TEXT, type, 0, 0),
     FIELD("ResourcePath", HEALTH_TEXT, path, 0, 0),

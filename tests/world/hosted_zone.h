@@ -4,7 +4,6 @@
 #ifndef WORLD_HOSTED_ZONE_H
 #define WORLD_HOSTED_ZONE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #define WORLD_HTTP_SERVER_H
 
 #include <openssl/ssl.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -4,7 +4,6 @@
 #define WORLD_MONGO_WIRE_H
 
 #include <bson/bson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

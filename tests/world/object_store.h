@@ -5,7 +5,6 @@
 #define WORLD_OBJECT_STORE_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -2,7 +2,6 @@
 #ifndef WORLD_OPTIONS_H
 #define WORLD_OPTIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "throttle.h"

@@ -3,7 +3,6 @@
 #ifndef WORLD_RECORD_RULES_H
 #define WORLD_RECORD_RULES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/error.h"

@@ -4,7 +4,6 @@
 #ifndef WORLD_RECORD_SET_H
 #define WORLD_RECORD_SET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -227,7 +227,7 @@ static const struct schema_row schema[] = {
     {"AliasTarget", "EvaluateTargetHealth", true, false, read_alias_evaluate},
 };
 
-_Static_assert(ARRAY_LENGTH(schema) <= 64, "a bit for each row");
+static_assert(ARRAY_LENGTH(schema) <= 64, "a bit for each row");
 
 static bool parser_has_seen(const struct parser *parser, int row) {
     return (parser->stack[parser->depth - 1].seen >> row & 1) != 0;

@@ -10,7 +10,6 @@
 #ifndef WORLD_THROTTLE_H
 #define WORLD_THROTTLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* per_second 0: no limit. */

@@ -4,7 +4,6 @@
 #define WORLD_TLS_CHANNEL_H
 
 #include <openssl/ssl.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/buffer.h"

@@ -2,7 +2,6 @@
 #ifndef WORLD_URI_H
 #define WORLD_URI_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/buffer.h"

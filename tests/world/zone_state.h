@@ -3,7 +3,6 @@
 #ifndef WORLD_ZONE_STATE_H
 #define WORLD_ZONE_STATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "record_set.h"

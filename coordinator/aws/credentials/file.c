@@ -35,12 +35,10 @@ static const struct key {
 } key_table[] = {
 #define MEMBER_SIZE(member) sizeof(((struct aws_profile *)0)->member)
 #define KEY(name, member, kind)                                                                    \
-    { name, offsetof(struct aws_profile, member), MEMBER_SIZE(member), kind, false }
+    {name, offsetof(struct aws_profile, member), MEMBER_SIZE(member), kind, false}
 #define ACCESS_KEY(name, member)                                                                   \
-    {                                                                                              \
-        name, offsetof(struct aws_profile, keys[0].member), MEMBER_SIZE(keys[0].member),           \
-            VALUE_WORD, true                                                                       \
-    }
+    {name, offsetof(struct aws_profile, keys[0].member), MEMBER_SIZE(keys[0].member), VALUE_WORD,  \
+     true}
     ACCESS_KEY("aws_access_key_id", access_key_id),
     ACCESS_KEY("aws_secret_access_key", secret_access_key),
     ACCESS_KEY("aws_session_token", session_token),

@@ -6,8 +6,6 @@
 #ifndef AWS_CREDENTIALS_LOCAL_H
 #define AWS_CREDENTIALS_LOCAL_H
 
-#include <stdbool.h>
-
 #include "aws/credential_program.h"
 #include "aws/endpoint.h"
 #include "aws/http.h"

@@ -8,7 +8,6 @@
 #ifndef CODEC_BIND_H
 #define CODEC_BIND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -80,63 +79,47 @@ struct bind_table {
     .size = sizeof BIND_MEMBER(type, field)[0],                                                    \
     .max = sizeof BIND_MEMBER(type, field) / sizeof BIND_MEMBER(type, field)[0]
 
-#define ROW_NUMBER(type, field, highest)                                                           \
-    { BIND_AT(type, field, BIND_NUMBER), .high = (highest) }
+#define ROW_NUMBER(type, field, highest) {BIND_AT(type, field, BIND_NUMBER), .high = (highest)}
 #define ROW_INDEX(type, field) ROW_NUMBER(type, field, BIND_INDEX_MAX)
 #define ROW_TIME(type, field) ROW_NUMBER(type, field, TIME_MAX_MS)
 #define ROW_ID(type, field) ROW_NUMBER(type, field, BIND_ID_MAX)
 #define ROW_ANY(type, field)                                                                       \
     ROW_NUMBER(type, field, sizeof BIND_MEMBER(type, field) == 8 ? UINT64_MAX : UINT32_MAX)
 #define ROW_PLACE(type, field, limit)                                                              \
-    { BIND_AT(type, field, BIND_NUMBER), .high = (limit)-1, .or_none = true }
-#define ROW_BOOL(type, field)                                                                      \
-    { BIND_AT(type, field, BIND_BOOL), .high = 1 }
+    {BIND_AT(type, field, BIND_NUMBER), .high = (limit) - 1, .or_none = true}
+#define ROW_BOOL(type, field) {BIND_AT(type, field, BIND_BOOL), .high = 1}
 #define ROW_ENUM(type, field, enum_count)                                                          \
-    { BIND_AT(type, field, BIND_ENUM), .high = (enum_count)-1 }
-#define ROW_NAME(type, field)                                                                      \
-    { BIND_AT(type, field, BIND_NAME) }
-#define ROW_NAME_OR_NONE(type, field)                                                              \
-    { BIND_AT(type, field, BIND_NAME), .or_none = true }
-#define ROW_TEXT(type, field)                                                                      \
-    { BIND_AT(type, field, BIND_TEXT) }
-#define ROW_OPAQUE(type, field)                                                                    \
-    { BIND_AT(type, field, BIND_OPAQUE) }
+    {BIND_AT(type, field, BIND_ENUM), .high = (enum_count) - 1}
+#define ROW_NAME(type, field) {BIND_AT(type, field, BIND_NAME)}
+#define ROW_NAME_OR_NONE(type, field) {BIND_AT(type, field, BIND_NAME), .or_none = true}
+#define ROW_TEXT(type, field) {BIND_AT(type, field, BIND_TEXT)}
+#define ROW_OPAQUE(type, field) {BIND_AT(type, field, BIND_OPAQUE)}
 #define ROW_BYTES(type, field, size_field, is_utf8)                                                \
-    { BIND_AT(type, field, BIND_BYTES), .count = offsetof(type, size_field), .utf8 = (is_utf8) }
-#define ROW_MESSAGE(type, field, of)                                                               \
-    { BIND_AT(type, field, BIND_MESSAGE), .table = &(of) }
+    {BIND_AT(type, field, BIND_BYTES), .count = offsetof(type, size_field), .utf8 = (is_utf8)}
+#define ROW_MESSAGE(type, field, of) {BIND_AT(type, field, BIND_MESSAGE), .table = &(of)}
 #define ROW_COUNTED(type, field, count_field, of)                                                  \
-    {                                                                                              \
-        BIND_EACH(type, field, BIND_MESSAGE), .shape = BIND_COUNTED,                               \
-                                              .count = offsetof(type, count_field), .table = &(of) \
-    }
+    {BIND_EACH(type, field, BIND_MESSAGE), .shape = BIND_COUNTED,                                  \
+     .count = offsetof(type, count_field), .table = &(of)}
 #define ROW_FOLLOWS(type, field, count_field, of)                                                  \
-    {                                                                                              \
-        BIND_EACH(type, field, BIND_MESSAGE), .shape = BIND_FOLLOWS,                               \
-                                              .count = offsetof(type, count_field), .table = &(of) \
-    }
+    {BIND_EACH(type, field, BIND_MESSAGE), .shape = BIND_FOLLOWS,                                  \
+     .count = offsetof(type, count_field), .table = &(of)}
 #define ROW_RING(type, field, count_field, of)                                                     \
-    {                                                                                              \
-        BIND_EACH(type, field, BIND_MESSAGE), .shape = BIND_RING,                                  \
-                                              .count = offsetof(type, count_field), .table = &(of) \
-    }
+    {BIND_EACH(type, field, BIND_MESSAGE), .shape = BIND_RING,                                     \
+     .count = offsetof(type, count_field), .table = &(of)}
 #define ROW_PLACES(type, field, of)                                                                \
-    { BIND_EACH(type, field, BIND_MESSAGE), .shape = BIND_PLACES, .table = &(of) }
+    {BIND_EACH(type, field, BIND_MESSAGE), .shape = BIND_PLACES, .table = &(of)}
 #define ROW_COUNTED_NUMBERS(type, field, count_field, highest)                                     \
-    {                                                                                              \
-        BIND_EACH(type, field, BIND_NUMBER),                                                       \
-            .shape = BIND_COUNTED, .count = offsetof(type, count_field), .high = (highest)         \
-    }
+    {BIND_EACH(type, field, BIND_NUMBER), .shape = BIND_COUNTED,                                   \
+     .count = offsetof(type, count_field), .high = (highest)}
 #define ROW_PLACES_NUMBERS(type, field, highest)                                                   \
-    { BIND_EACH(type, field, BIND_NUMBER), .shape = BIND_PLACES, .high = (highest) }
-#define ROW_PLACES_TEXTS(type, field)                                                              \
-    { BIND_EACH(type, field, BIND_TEXT), .shape = BIND_PLACES }
+    {BIND_EACH(type, field, BIND_NUMBER), .shape = BIND_PLACES, .high = (highest)}
+#define ROW_PLACES_TEXTS(type, field) {BIND_EACH(type, field, BIND_TEXT), .shape = BIND_PLACES}
 
 #define BIND_TABLE(type, message_descriptor, table_rows)                                           \
-    {                                                                                              \
-        .descriptor = &(message_descriptor), .core_size = sizeof(type), .rows = (table_rows),      \
-        .row_count = sizeof(table_rows) / sizeof(table_rows)[0]                                    \
-    }
+    {.descriptor = &(message_descriptor),                                                          \
+     .core_size = sizeof(type),                                                                    \
+     .rows = (table_rows),                                                                         \
+     .row_count = sizeof(table_rows) / sizeof(table_rows)[0]}
 
 /* Defines the table `name`, which binds the struct `type` to a protobuf message. `message` is the
  * message's name as protobuf-c spells it, such as gate_reading. The other arguments are the rows.

@@ -4,7 +4,6 @@
 #ifndef CONFIG_SPEC_READER_H
 #define CONFIG_SPEC_READER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "config/findings.h"

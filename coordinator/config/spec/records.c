@@ -15,7 +15,7 @@
 #define SET_IDENTIFIER_MAX 128 /* Route 53 API reference, ResourceRecordSet */
 #define TXT_STRING_MAX 255     /* RFC 1035, section 3.3 */
 
-_Static_assert(RECORD_VALUE_SIZE >= DNS_NAME_SIZE, "reader_dns_name writes into a record's value");
+static_assert(RECORD_VALUE_SIZE >= DNS_NAME_SIZE, "reader_dns_name writes into a record's value");
 
 static const char *const type_words[] = {"A", "AAAA", "TXT", NULL};
 static const char *const routing_words[] = {"simple", "weighted", "failover", NULL};

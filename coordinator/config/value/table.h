@@ -5,7 +5,6 @@
 #ifndef CONFIG_VALUE_TABLE_H
 #define CONFIG_VALUE_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

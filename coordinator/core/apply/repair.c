@@ -19,10 +19,10 @@
 #include "core/steady.h"
 #include "words.h"
 
-_Static_assert(ZONE_MAX <= DEBT_MAX, "a repair begins without debts, so its own have room");
-_Static_assert(ZONE_MAX <= 8, "a byte has a bit for each zone");
-_Static_assert(sizeof WORDS_REPAIR + NAME_SIZE <= REASON_SIZE, "the reason has room for a region");
-_Static_assert(REPAIR_MAX == 3, "the refusal names the number");
+static_assert(ZONE_MAX <= DEBT_MAX, "a repair begins without debts, so its own have room");
+static_assert(ZONE_MAX <= 8, "a byte has a bit for each zone");
+static_assert(sizeof WORDS_REPAIR + NAME_SIZE <= REASON_SIZE, "the reason has room for a region");
+static_assert(REPAIR_MAX == 3, "the refusal names the number");
 
 /* --- the conditions for a repair --- */
 

@@ -17,7 +17,7 @@
 const char *mongo_case_text(enum mongo_case kind) {
     static const char *const texts[] = {"none",     "there",  "handover",
                                         "election", "forced", "nobody"};
-    _Static_assert(sizeof texts / sizeof texts[0] == MONGO_CASE_COUNT, "one text a case");
+    static_assert(sizeof texts / sizeof texts[0] == MONGO_CASE_COUNT, "one text a case");
     return (unsigned)kind < MONGO_CASE_COUNT ? texts[kind] : "?";
 }
 

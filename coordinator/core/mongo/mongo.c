@@ -10,7 +10,7 @@ const char *mongo_state_text(enum mongo_state state) {
     static const char *const texts[] = {"UNKNOWN",    "STARTUP",  "PRIMARY",    "SECONDARY",
                                         "RECOVERING", "STARTUP2", "ARBITER",    "DOWN",
                                         "ROLLBACK",   "REMOVED",  "UNINITIATED"};
-    _Static_assert(sizeof texts / sizeof texts[0] == MONGO_STATE_COUNT, "one text a state");
+    static_assert(sizeof texts / sizeof texts[0] == MONGO_STATE_COUNT, "one text a state");
     return (unsigned)state < MONGO_STATE_COUNT ? texts[state] : "?";
 }
 

@@ -5,7 +5,7 @@
 #include "judging.h"
 
 #define LACK(number, ...)                                                                          \
-    _Static_assert((number) < RULE_LACK_ROW_LIMIT, "an event has a bit for it");
+    static_assert((number) < RULE_LACK_ROW_LIMIT, "an event has a bit for it");
 #include "rows.def"
 
 struct row_words {

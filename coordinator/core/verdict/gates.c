@@ -271,6 +271,7 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     bool approved = s->suspect.approved && s->suspect.approved_to == to;
     gates[GATE_MODE] = make_gate_reading(
         spec->mode == MODE_AUTO || (spec->mode == MODE_ADVISE && approved), spec->mode, MODE_AUTO);
+    /* NOLINTBEGIN(bugprone-swapped-arguments): these gates record a flag as their number */
     gates[GATE_AUTOMATION] = make_gate_reading(!state->halted, state->halted, 0);
     bool paused = state_override(state, OVERRIDE_PAUSE, s->name, NULL) != NULL;
     gates[GATE_PAUSED] = make_gate_reading(!paused, paused, 0);
@@ -281,6 +282,7 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     bool open = move_holds_failover(s, automatic);
     gates[GATE_IN_PROGRESS] =
         make_gate_reading(!open && !(automatic && move_needs_person(s)), open, 0);
+    /* NOLINTEND(bugprone-swapped-arguments) */
     gates[GATE_COOLDOWN] = read_cooldown(state, service);
     gates[GATE_FLAPPING] = read_flapping(state, service);
     read_destination_gates(state, input, service, to, gates);

@@ -1,5 +1,6 @@
 /* Reads, checks and documents the section `kubernetes: {...}` of a capacity in the spec. The spec
  * reader calls it through kubernetes_section; settings.c checks the single values. */
+#include "settings.h"
 #include "spec/settings.h"
 
 /* The keys of the section. The capacity's stored settings have one "KEY VALUE" line for each key
@@ -19,7 +20,6 @@ static const struct value_row rows[] = {
     {"external_id", BY_REGION, .doc = "the external ID for that role"},
 };
 const struct value_table kubernetes_keys = {rows, ARRAY_LENGTH(rows), "a Kubernetes object"};
-extern const struct settings_table kubernetes_settings; /* settings.c */
 
 /* Reports an error unless the region has exactly one of two keys, whose names are in the arguments
  * `one` and `other`. If it has neither key, the error includes the text in the argument `missing`.

@@ -37,6 +37,9 @@ struct kubernetes_location {
  * check is strict because the names go into URLs. */
 enum error_code kubernetes_check_value(const char *key, const char *value, struct error *error);
 
+/* The keys of the settings, each with its check and its member of struct kubernetes_location. */
+extern const struct settings_table kubernetes_settings;
+
 /* Reads a capacity's stored `settings` into *ret, with the values for `region`. Returns
  * ERROR_INVALID if the settings are malformed, or were written by a later version of Noctua. */
 enum error_code kubernetes_settings_read(const char *settings, const char *region,

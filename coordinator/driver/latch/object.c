@@ -45,7 +45,7 @@ void latch_object_read(const char *text, size_t size_bytes, const char *home,
     read_fence(text, seen, ret->fence);
 }
 
-_Static_assert(LATCH_TEXT_MAX > DRIVER_FENCE_MAX + 2 * NAME_SIZE + 160, "each text fits");
+static_assert(LATCH_TEXT_MAX > DRIVER_FENCE_MAX + 2 * NAME_SIZE + 160, "each text fits");
 
 void latch_key(const char *cluster, const char *service, char key[LATCH_KEY_SIZE]) {
     (void)snprintf(key, LATCH_KEY_SIZE, "noctua/%s/%s", cluster, service);

@@ -407,7 +407,7 @@ static void after_scan_to_send(struct mongo_op *op) {
 /* --- the beginning of an operation --- */
 
 static void on_scanned(void *context) {
-    static void (*const continuations[])(struct mongo_op * op) = {
+    static void (*const continuations[])(struct mongo_op *op) = {
         [OP_READ] = after_scan_to_read,
         [OP_SEND] = after_scan_to_send,
         [OP_LOOK] = mongo_op_look,

@@ -18,7 +18,7 @@
 #define RIVAL_SHORT_FREEZE_S 20
 
 static void continue_if_answered(struct mongo_op *op) {
-    void (*next)(struct mongo_op * op) = op->after_freezes;
+    void (*next)(struct mongo_op *op) = op->after_freezes;
     if (op->open_freezes == 0 && next != NULL) {
         op->after_freezes = NULL;
         next(op);

@@ -5,13 +5,14 @@
 #define DRIVER_RFC2136_BATCH_H
 
 /* Without stdbool.h before it, ldns defines a bool of its own. */
-#include <stdbool.h>
 
 #include <ldns/ldns.h>
 
 #include "driver/zone_survey.h"
 #include "key.h"
 #include "record.h"
+
+static_assert((bool)256, "ldns has redefined bool: see HAVE_STDBOOL_H in meson.build");
 
 /* Some servers refuse a request with the same code for different causes, such as a wrong key or a
  * wrong clock. After a refusal, the driver sends these three extra requests, called a "probe", and

@@ -7,7 +7,6 @@
 #include "key.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

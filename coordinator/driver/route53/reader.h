@@ -10,8 +10,6 @@
 #ifndef DRIVER_ROUTE53_READER_H
 #define DRIVER_ROUTE53_READER_H
 
-#include <stdbool.h>
-
 #include "driver/zone_survey.h"
 #include "record.h"
 #include "xml_bodies.h"

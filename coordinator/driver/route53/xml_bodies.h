@@ -5,8 +5,6 @@
 #ifndef DRIVER_ROUTE53_XML_BODIES_H
 #define DRIVER_ROUTE53_XML_BODIES_H
 
-#include <stdbool.h>
-
 #include "base/buffer.h"
 #include "base/error.h"
 #include "driver/driver.h"

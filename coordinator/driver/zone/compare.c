@@ -21,7 +21,7 @@ struct record_set {
     uint32_t region;
 };
 
-_Static_assert(ZONE_SET_MAX <= DRIVER_RECORD_MAX, "one batch holds a zone of a service");
+static_assert(ZONE_SET_MAX <= DRIVER_RECORD_MAX, "one batch holds a zone of a service");
 
 static uint32_t sets_of_zone(const struct state *state, uint32_t service, uint32_t zone,
                              struct record_set sets[DRIVER_RECORD_MAX]) {

@@ -394,7 +394,7 @@ enum error_code zone_desired_state(const struct zone_target *target, const struc
     return code;
 }
 
-_Static_assert(DRIVER_RECORD_MAX <= 32, "a bit for each record");
+static_assert(DRIVER_RECORD_MAX <= 32, "a bit for each record");
 
 enum error_code zone_differing(const struct zone_target *target, const struct blob *as_read,
                                const struct zone_value *values, uint32_t value_count,

@@ -65,7 +65,7 @@ static struct dns_answers merge_answers(const struct each_server *each) {
     struct dns_answers merged = *chosen;
     char name[ZONE_SERVER_TEXT_SIZE];
     uint32_t needed_count = 0;
-    _Static_assert(ZONE_SERVER_MAX <= 8 * sizeof merged.wrong_servers, "each server has a bit");
+    static_assert(ZONE_SERVER_MAX <= 8 * sizeof merged.wrong_servers, "each server has a bit");
     for (uint32_t i = 0; i < servers->count; i++) {
         const struct dns_answers *answers = &each->asked[i].answers;
         merged.wrong_servers |= (uint16_t)((answers->result == ANSWERS_ELSEWHERE) << i);

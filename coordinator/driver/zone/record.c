@@ -22,10 +22,8 @@ struct field {
 };
 
 #define FIELD(parent_name, element_name, member)                                                   \
-    {                                                                                              \
-        parent_name, element_name, offsetof(struct zone_record, member),                           \
-            sizeof(((struct zone_record *)0)->member)                                              \
-    }
+    {parent_name, element_name, offsetof(struct zone_record, member),                              \
+     sizeof(((struct zone_record *)0)->member)}
 
 static const struct field field_table[] = {
     FIELD(NULL, "Name", name),

@@ -8,7 +8,6 @@
 #ifndef DRIVER_ZONE_RECORD_H
 #define DRIVER_ZONE_RECORD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buffer.h"

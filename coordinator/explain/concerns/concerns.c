@@ -222,7 +222,7 @@ static const struct row rows[] = {
 #undef ROW
 };
 /* clang-format on */
-_Static_assert(ARRAY_LENGTH(rows) <= CONCERN_KIND_MAX, "a number for each kind");
+static_assert(ARRAY_LENGTH(rows) <= CONCERN_KIND_MAX, "a number for each kind");
 
 const char *concern_title(const char *word) {
     return text_equal(word, "too few observers") ? "too few regions vote" : word;

@@ -107,7 +107,7 @@ static json_t *open_headline(const struct story *story) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
     const char *word = execution->phase == EXECUTION_CANCELLING ? "CANCELLING"
-                       : execution->turn == TURN_UNDO           ? "UNDOING A MOVE"
+                       : execution->turn == TURN_UNDO ? "UNDOING A MOVE"
                                                       : execution_kinds[execution->kind].open;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];

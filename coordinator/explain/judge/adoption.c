@@ -440,9 +440,9 @@ static uint32_t name_awaiting(const struct state *state, bool are_given_up, stru
     return count;
 }
 
-bool concern_superseded(const struct facts *facts, uint32_t group, struct concern *concern) {
+bool concern_superseded(const struct facts *facts, uint32_t service, struct concern *concern) {
     bool are_open;
-    (void)group;
+    (void)service;
     uint32_t count = name_awaiting(facts->state, true, concern, &are_open);
     if (count == 0) {
         return false;
@@ -462,10 +462,10 @@ bool concern_superseded(const struct facts *facts, uint32_t group, struct concer
     return true;
 }
 
-bool concern_not_adopted(const struct facts *facts, uint32_t group, struct concern *concern) {
+bool concern_not_adopted(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     bool are_open;
-    (void)group;
+    (void)service;
     uint32_t count = name_awaiting(state, false, concern, &are_open);
     if (count == 0) {
         return false;

@@ -654,7 +654,7 @@ json_t *course_document(const struct facts *facts, uint32_t service) {
     static const char *const waits[] = {"step",    "lease", "copies", "runbook",
                                         "program", "pause", "sick",   "returned",
                                         "down",    "unfit", "gate",   "approval"};
-    _Static_assert(ARRAY_LENGTH(waits) == COURSE_APPROVAL + 1, "a word for each");
+    static_assert(ARRAY_LENGTH(waits) == COURSE_APPROVAL + 1, "a word for each");
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     struct course course;

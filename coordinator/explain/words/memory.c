@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-static _Thread_local bool allocation_failed;
+static thread_local bool allocation_failed;
 
 static void *watched_malloc(size_t size_bytes) {
     void *memory = malloc(size_bytes);

@@ -79,12 +79,27 @@ def test_meson_names_everything_that_lacks(tree, tmp_path):
     write(tmp_path / "include/features.h",
           "#include_next <features.h>\n#undef __GLIBC_MINOR__\n#define __GLIBC_MINOR__ 34\n")
     done = run("meson", "setup", tree / "build/mine", tree, PKG_CONFIG_LIBDIR=tmp_path / "pc", PKG_CONFIG_PATH="",
-               CMAKE="/bin/false", CFLAGS=f"-isystem {tmp_path}/include")
+               CC="clang-22", CMAKE="/bin/false", CFLAGS=f"-isystem {tmp_path}/include")
     assert done.returncode == 1 and "make image" in done.stdout, done
     assert re.findall(r"^  (\S.*)", done.stdout.split("ERROR")[-1], re.M) == [
         "jansson is missing", "ldns 1.7.1 is older than 1.8", "libcurl 7.81.0 is older than 7.87",
         "glibc 2.34 is older than 2.36",
         "libraft is not built: add -Draft_source=FOLDER, with the source of libraft 0.22.1"], done.stdout
+
+
+@pytest.mark.parametrize("versions, named, chosen", [
+    ({"gcc": "16.2.0"}, "", "gcc"), ({"gcc": "17"}, "", "gcc"), ({"gcc": "12", "gcc-16": "16"}, "", "gcc-16"),
+    ({"gcc": "14"}, "", "clang-22"), ({}, "", "clang-22"), ({"gcc": "16"}, "mine", "mine")])
+def test_the_compiler_is_gcc_16_where_there_is_one(tmp_path, versions, named, chosen):
+    for name, version in {"clang-22": "22", **versions}.items():
+        write(tmp_path / name, f"#!/bin/sh\necho {version}\n", 0o755)
+    done = run("/bin/bash", "-c", '. "$0" && compiler_choose', DEPLOY / "bootstrap/compiler", PATH=tmp_path, CC=named)
+    assert (done.returncode, done.stdout) == (0, f"{chosen}\n")
+
+
+def test_meson_refuses_an_old_compiler(tree):
+    done = run("meson", "setup", tree / "build/mine", tree, CC="/usr/bin/gcc")
+    assert done.returncode == 1 and "needs GCC 16 or Clang 22" in done.stdout and "make image" in done.stdout, done
 
 
 @pytest.mark.parametrize("script", ["debian/build", "image"])

@@ -34,7 +34,7 @@ USES = {
 }
 LEFT = {"base": set(), "core": {"base"}, **{module: uses | {"base", "core"} for module, uses in USES.items()}}
 
-CORE_MAY_INCLUDE = {"assert.h", "stdbool.h", "stddef.h", "stdint.h", "string.h"}
+CORE_MAY_INCLUDE = {"assert.h", "stddef.h", "stdint.h", "string.h"}
 
 
 def shown_modules(command):

@@ -637,7 +637,7 @@ bool judge_is_over(struct sim *sim, struct error *why) {
 }
 
 /* Its message begins with the invariant. */
-static _Noreturn void break_with(struct sim *sim, const struct error *why, const char *when) {
+[[noreturn]] static void break_with(struct sim *sim, const struct error *why, const char *when) {
     int name_length = (int)strcspn(why->message, ":");
     char name[sizeof why->message];
     (void)snprintf(name, sizeof name, "%.*s", name_length, why->message);

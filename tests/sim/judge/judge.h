@@ -114,11 +114,11 @@ void judge_set_undone(struct sim *sim);
 /* A survivor that had followed the old side has aborted. */
 void judge_set_followed_old_side(struct sim *sim);
 /* The last thing that anybody did to its service was to adopt it, and the config is of that. */
-bool judge_set_is_adopted(struct sim *sim, const char *fence);
+bool judge_set_is_adopted(struct sim *sim, const char *text);
 /* One more member votes by the config of this fence. */
 void judge_set_voter(struct sim *sim, const char *fence, const char *host);
 /* Members came into the config of this fence without a vote. */
 void judge_set_kept(struct sim *sim, const char *fence, const char *host);
-_Noreturn void judge_set_broken(struct sim *sim, const char *invariant, const char *words);
+[[noreturn]] void judge_set_broken(struct sim *sim, const char *invariant, const char *words);
 
 #endif

@@ -111,7 +111,7 @@ void judge_promotion(struct sim *sim, const struct state *state, uint32_t s) {
 
 void judge_lease(struct sim *sim, uint32_t service, uint32_t place, uint32_t region,
                  uint64_t left_ms) {
-    uint64_t(*held_until_us)[WORLD_SERVING_MAX] = sim->judged->held_until_us[service];
+    uint64_t (*held_until_us)[WORLD_SERVING_MAX] = sim->judged->held_until_us[service];
     held_until_us[place][region] = sim->now_us + left_ms * (1000000 + SLOW_PPM) / 1000;
     judge_beside(sim, service, place, region);
     for (uint32_t i = 0; i < sim->node_count * WORLD_SERVING_MAX; i++) {

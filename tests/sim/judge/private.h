@@ -223,7 +223,7 @@ struct judged_service {
     struct active_since {
         uint64_t index;
         uint32_t active;
-    } * actives; /* in order; what endpoints may say */
+    } *actives; /* in order; what endpoints may say */
     uint32_t active_count, active_room;
 };
 

@@ -18,7 +18,7 @@
 /* Servers of 3.6 tell whole seconds, and the set is looked at twice a second. */
 #define LAG_SLACK_US (2 * SIM_SECOND)
 
-_Noreturn void judge_set_broken(struct sim *sim, const char *invariant, const char *words) {
+[[noreturn]] void judge_set_broken(struct sim *sim, const char *invariant, const char *words) {
     sim_broken(sim, invariant, "%s", words);
 }
 

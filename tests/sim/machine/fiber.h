@@ -4,7 +4,6 @@
 #define SIM_FIBER_H
 
 #include <setjmp.h>
-#include <stdbool.h>
 #include <ucontext.h>
 
 struct fiber {

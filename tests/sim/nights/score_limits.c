@@ -237,7 +237,7 @@ enum score_limit score_limit_of_trip(const struct score *score, const struct tri
     for (uint32_t t = score_before(trip->sent, SAMPLES(NIGHT_ERRORS_WINDOW_S)); t < trip->arrived;
          t++) {
         const struct region_sample *new = &score->samples[t].regions[trip->to];
-        if (new->is_changing &&new->health > 0 && new->health < 100) {
+        if (new->is_changing && new->health > 0 && new->health < 100) {
             return LIMIT_HIDDEN;
         }
     }

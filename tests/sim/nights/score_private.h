@@ -5,7 +5,7 @@
 
 #include "world.h"
 
-#define SAMPLES(seconds) ((uint32_t)((seconds)*SIM_SECOND / SCORE_SAMPLE_US))
+#define SAMPLES(seconds) ((uint32_t)((seconds) * SIM_SECOND / SCORE_SAMPLE_US))
 #define SCORE_SAMPLE_MAX SAMPLES(3600)
 #define STEADY_END SAMPLES(60)
 #define LATCH_DELAY SAMPLES(45) /* until Route 53's checkers follow the object */

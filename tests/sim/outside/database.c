@@ -18,7 +18,7 @@
 #define REPORTED_US (8 * SIM_SECOND) /* from a reading to the step that rests on it */
 #define FAILING_READINGS_PERCENT 4   /* outside nights, while the faults last */
 
-_Static_assert(DATABASE_REGIONS == WORLD_SERVING_MAX, "each region that may serve has a store");
+static_assert(DATABASE_REGIONS == WORLD_SERVING_MAX, "each region that may serve has a store");
 
 bool database_is_watched(const struct sim *sim) {
     return world_with(sim, WITH_DATABASES) && level_has(sim->oldest_level, FEATURE_DATABASES);

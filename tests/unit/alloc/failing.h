@@ -16,7 +16,6 @@
 #ifndef TEST_ALLOC_FAILING_H
 #define TEST_ALLOC_FAILING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -163,8 +163,8 @@ TEST(test_error_classes) {
         assert_int_equal(aws_error_code(error.class), table[i].code);
         assert_true(error.message[0] != '\0');
     }
-    for (int class = 0; class < AWS_ERROR_CLASS_COUNT; class ++) {
-        assert_int_not_equal(aws_error_code((enum aws_error_class) class), ERROR_OK);
+    for (int class = 0; class < AWS_ERROR_CLASS_COUNT; class++) {
+        assert_int_not_equal(aws_error_code((enum aws_error_class)class), ERROR_OK);
     }
 }
 

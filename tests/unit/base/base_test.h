@@ -2,7 +2,6 @@
 #ifndef TEST_BASE_TEST_H
 #define TEST_BASE_TEST_H
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

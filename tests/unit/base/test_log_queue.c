@@ -117,7 +117,7 @@ TEST(test_a_file_has_all_lines_up_to_an_error_when_the_process_is_killed) {
         (void)raise(SIGKILL);
     }
     assert_int_equal(waitpid(pid, NULL, 0), pid);
-    rewind(file);
+    assert_int_equal(fseek(file, 0, SEEK_SET), 0);
     char line[256];
     uint64_t count = 0;
     while (fgets(line, sizeof line, file) != NULL) {

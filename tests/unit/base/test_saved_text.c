@@ -3,8 +3,7 @@
 
 #include "base_test.h"
 
-#define ROW(saved, meant)                                                                          \
-    { saved, sizeof(saved) - 1, meant, sizeof(meant) - 1 }
+#define ROW(saved, meant) {saved, sizeof(saved) - 1, meant, sizeof(meant) - 1}
 
 TEST(test_what_was_meant) {
     static const struct {

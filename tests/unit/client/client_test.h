@@ -12,10 +12,9 @@
 
 #include "base/text.h"
 
-/* What `print` writes for a document; to be freed. Inlined, it makes gcc 12 take the result for a
- * dangling pointer. */
-__attribute__((noinline, unused)) static char *
-printed(const json_t *document, void (*print)(const json_t *document, FILE *out)) {
+/* What `print` writes for a document; to be freed. */
+static inline char *printed(const json_t *document,
+                            void (*print)(const json_t *document, FILE *out)) {
     char *text = NULL;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);

@@ -286,7 +286,7 @@ static void evacuate(struct options *options, struct ran *ret) {
     assert_true(dup2(out, STDOUT_FILENO) >= 0 && dup2(err, STDERR_FILENO) >= 0);
     (void)close(out);
     (void)close(err);
-    rewind(file);
+    assert_int_equal(fseek(file, 0, SEEK_SET), 0);
     size_t length = fread(ret->said, 1, sizeof ret->said - 1, file);
     ret->said[length] = '\0';
     (void)fclose(file);

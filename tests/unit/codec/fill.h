@@ -3,7 +3,6 @@
 #ifndef TEST_CODEC_FILL_H
 #define TEST_CODEC_FILL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "bind/bind.h"

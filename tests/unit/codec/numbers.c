@@ -9,8 +9,7 @@
 #include "core/reach.h"
 #include "noctua.pb-c.h"
 
-#define NUMBER(name)                                                                               \
-    { #name, (int)(name) }
+#define NUMBER(name) {#name, (int)(name)}
 
 /* Every enumerator of core that is written to the log or to snapshots. */
 static const struct {

@@ -2,8 +2,6 @@
 #ifndef TEST_CODEC_NUMBERS_H
 #define TEST_CODEC_NUMBERS_H
 
-#include <stdbool.h>
-
 #include <protobuf-c/protobuf-c.h>
 
 void assert_numbers_are_those_of_the_proto(void);

@@ -134,13 +134,7 @@ TEST(each_kind_has_its_field) {
     }
 }
 
-#if defined(__has_builtin)
 #if __has_builtin(__builtin_clear_padding)
-#define CAN_SEE_PADDING 1
-#endif
-#endif
-
-#ifdef CAN_SEE_PADDING
 static const struct bind_table *table_of(const char *message) {
     for (size_t i = 0; i < table_count; i++) {
         if (text_equal(all_tables[i]->descriptor->short_name, message)) {
@@ -163,27 +157,13 @@ static void cover(const struct bind_table *table, unsigned char *covered) {
     }
 }
 
-/* GCC 12 stops clearing padding behind a large array of structs that have padding themselves. In
- * such a struct a gap that only aligns what follows is let pass. */
-static bool is_alignment(const unsigned char *covered, size_t size, size_t at) {
-    size_t begin = at;
-    size_t end = at;
-    while (begin > 0 && covered[begin - 1] == 0) {
-        begin--;
-    }
-    while (end < size && covered[end] == 0) {
-        end++;
-    }
-    return (end - begin < 8 && end % 8 == 0) || (end - begin < 4 && end % 4 == 0);
-}
-
 static void assert_covers(const struct bind_table *table, const unsigned char *used, size_t size,
-                          bool large, const char *name) {
+                          const char *name) {
     unsigned char *covered = allocate_zeroed(size);
     assert_int_equal(table->core_size, size);
     cover(table, covered);
     for (size_t i = 0; i < size; i++) {
-        if (used[i] != 0 && covered[i] == 0 && !(large && is_alignment(covered, size, i))) {
+        if (used[i] != 0 && covered[i] == 0) {
             fail_msg("%s: the byte at offset %zu is in no row", name, i);
         }
     }
@@ -191,18 +171,16 @@ static void assert_covers(const struct bind_table *table, const unsigned char *u
 }
 
 /* A struct of ones whose padding is then cleared shows which bytes are members'. */
-#define ASSERT_COVERS(type, table) ASSERT_COVERS_AS(type, table, false)
-#define ASSERT_COVERS_LARGE(type, table) ASSERT_COVERS_AS(type, table, true)
-#define ASSERT_COVERS_AS(type, table, large)                                                       \
+#define ASSERT_COVERS(type, table)                                                                 \
     do {                                                                                           \
-        __typeof__(type) *ones = malloc(sizeof *ones);                                             \
+        typeof(type) *ones = malloc(sizeof *ones);                                                 \
         assert_non_null(ones);                                                                     \
         memset(ones, 0xff, sizeof *ones);                                                          \
         __builtin_clear_padding(ones);                                                             \
-        assert_covers((table), (const unsigned char *)ones, sizeof *ones, (large), #type);         \
+        assert_covers((table), (const unsigned char *)ones, sizeof *ones, #type);                  \
         free(ones);                                                                                \
     } while (0)
-#define COMMAND_BODY(member) __typeof__(((struct command *)0)->member)
+#define COMMAND_BODY(member) typeof(((struct command *)0)->member)
 
 TEST(every_byte_of_core_is_bound) {
     ASSERT_COVERS(struct spec_region, table_of("SpecRegion"));
@@ -219,31 +197,31 @@ TEST(every_byte_of_core_is_bound) {
     ASSERT_COVERS(struct spec_run_input, table_of("SpecRunInput"));
     ASSERT_COVERS(struct run_input, table_of("RunInput"));
     ASSERT_COVERS(struct spec_latch, table_of("SpecLatch"));
-    ASSERT_COVERS_LARGE(struct spec_runbook, table_of("SpecRunbook"));
-    ASSERT_COVERS_LARGE(struct spec_service, table_of("SpecService"));
-    ASSERT_COVERS_LARGE(struct spec, table_of("Spec"));
+    ASSERT_COVERS(struct spec_runbook, table_of("SpecRunbook"));
+    ASSERT_COVERS(struct spec_service, table_of("SpecService"));
+    ASSERT_COVERS(struct spec, table_of("Spec"));
     ASSERT_COVERS(struct gate_reading, table_of("GateReading"));
     ASSERT_COVERS(struct cited_report, table_of("CitedReport"));
-    ASSERT_COVERS_LARGE(struct plan, table_of("Plan"));
-    ASSERT_COVERS(__typeof__(((struct plan *)0)->steps[0]), table_of("PlanStep"));
+    ASSERT_COVERS(struct plan, table_of("Plan"));
+    ASSERT_COVERS(typeof(((struct plan *)0)->steps[0]), table_of("PlanStep"));
     ASSERT_COVERS(struct blob, table_of("Blob"));
     ASSERT_COVERS(struct command_origin, table_of("Origin"));
-    ASSERT_COVERS(__typeof__(((struct command_nodes *)0)->nodes[0]), table_of("ConfiguredNode"));
+    ASSERT_COVERS(typeof(((struct command_nodes *)0)->nodes[0]), table_of("ConfiguredNode"));
     ASSERT_COVERS(struct node, table_of("Node"));
     ASSERT_COVERS(struct opinion, table_of("Opinion"));
-    ASSERT_COVERS(__typeof__(((struct service *)0)->opinions[0]), table_of("OpinionRow"));
+    ASSERT_COVERS(typeof(((struct service *)0)->opinions[0]), table_of("OpinionRow"));
     ASSERT_COVERS(struct suspect, table_of("Suspect"));
     ASSERT_COVERS(struct step, table_of("Step"));
-    ASSERT_COVERS_LARGE(struct execution, table_of("Execution"));
+    ASSERT_COVERS(struct execution, table_of("Execution"));
     ASSERT_COVERS(struct debt, table_of("Debt"));
-    ASSERT_COVERS_LARGE(struct service, table_of("Service"));
+    ASSERT_COVERS(struct service, table_of("Service"));
     ASSERT_COVERS(struct override, table_of("Override"));
     ASSERT_COVERS(struct client, table_of("Client"));
     ASSERT_COVERS(struct event, table_of("Event"));
     ASSERT_COVERS(struct move, table_of("MoveRow"));
     ASSERT_COVERS(struct run_step, table_of("RunStep"));
-    ASSERT_COVERS_LARGE(struct run, table_of("Run"));
-    ASSERT_COVERS_LARGE(struct state, table_of("State"));
+    ASSERT_COVERS(struct run, table_of("Run"));
+    ASSERT_COVERS(struct state, table_of("State"));
     ASSERT_COVERS(struct report_program, table_of("ReportProgram"));
     ASSERT_COVERS(struct lost_link, table_of("LostLink"));
     ASSERT_COVERS(struct report_checks, table_of("ObservedChecks"));
@@ -252,26 +230,26 @@ TEST(every_byte_of_core_is_bound) {
     ASSERT_COVERS(struct report_window, table_of("ObservedWindow"));
     ASSERT_COVERS(struct mongo_optime, table_of("MongoOptime"));
     ASSERT_COVERS(struct mongo_member, table_of("MongoMember"));
-    ASSERT_COVERS_LARGE(struct mongo_facts, table_of("MongoFacts"));
-    ASSERT_COVERS_LARGE(struct mongo_view, table_of("MongoView"));
-    ASSERT_COVERS_LARGE(struct command_nodes, command_table(COMMAND_NODES));
+    ASSERT_COVERS(struct mongo_facts, table_of("MongoFacts"));
+    ASSERT_COVERS(struct mongo_view, table_of("MongoView"));
+    ASSERT_COVERS(struct command_nodes, command_table(COMMAND_NODES));
     ASSERT_COVERS(COMMAND_BODY(leader), command_table(COMMAND_LEADER));
     ASSERT_COVERS(COMMAND_BODY(feature), command_table(COMMAND_FEATURE));
     ASSERT_COVERS(struct command_opinion, command_table(COMMAND_OPINION));
     ASSERT_COVERS(struct command_expire, command_table(COMMAND_EXPIRE));
     ASSERT_COVERS(struct command_tick, command_table(COMMAND_TICK));
     ASSERT_COVERS(COMMAND_BODY(suspect), command_table(COMMAND_SUSPECT));
-    ASSERT_COVERS_LARGE(struct command_note, command_table(COMMAND_NOTE));
-    ASSERT_COVERS_LARGE(struct command_decide, command_table(COMMAND_DECIDE));
+    ASSERT_COVERS(struct command_note, command_table(COMMAND_NOTE));
+    ASSERT_COVERS(struct command_decide, command_table(COMMAND_DECIDE));
     ASSERT_COVERS(struct command_step, command_table(COMMAND_INTENT));
     ASSERT_COVERS(COMMAND_BODY(halt), command_table(COMMAND_HALT));
-    ASSERT_COVERS_LARGE(struct command_move, command_table(COMMAND_MOVE));
+    ASSERT_COVERS(struct command_move, command_table(COMMAND_MOVE));
     ASSERT_COVERS(struct command_override, command_table(COMMAND_OVERRIDE));
     ASSERT_COVERS(struct command_choice, command_table(COMMAND_RELEASE));
-    ASSERT_COVERS_LARGE(struct command_run, command_table(COMMAND_RUN));
+    ASSERT_COVERS(struct command_run, command_table(COMMAND_RUN));
     ASSERT_COVERS(struct command_run_choice, command_table(COMMAND_RUN_CHOICE));
-    ASSERT_COVERS_LARGE(struct command_run_step, command_table(COMMAND_RUN_STEP));
-    ASSERT_COVERS_LARGE(struct command_decide, command_table(COMMAND_TURN));
+    ASSERT_COVERS(struct command_run_step, command_table(COMMAND_RUN_STEP));
+    ASSERT_COVERS(struct command_decide, command_table(COMMAND_TURN));
     ASSERT_COVERS(struct command_repair, command_table(COMMAND_REPAIR));
     ASSERT_COVERS(struct command_raise, command_table(COMMAND_RAISE));
     ASSERT_COVERS(struct command_ruling, command_table(COMMAND_RULING));
@@ -284,7 +262,7 @@ TEST(every_byte_of_core_is_bound) {
     ASSERT_COVERS(struct outage_notes, table_of("OutageNotes"));
     ASSERT_COVERS(struct outage_record, table_of("OutageRecord"));
     ASSERT_COVERS(struct command_slot, command_table(COMMAND_SLOT));
-    ASSERT_COVERS_LARGE(struct command_roster, command_table(COMMAND_ROSTER));
+    ASSERT_COVERS(struct command_roster, command_table(COMMAND_ROSTER));
 }
 #else
 TEST(every_byte_of_core_is_bound) {

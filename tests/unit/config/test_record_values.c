@@ -12,8 +12,7 @@
 #define GATEWAY "d-b.execute-api.us-west-2.amazonaws.com"
 #define WEBSITE "s3-website-us-west-2.amazonaws.com"
 #define BEANSTALK(region) "shop." region ".elasticbeanstalk.com"
-#define ROW(to, words)                                                                             \
-    { WHOLE, to, 23, 9, words }
+#define ROW(to, words) {WHOLE, to, 23, 9, words}
 
 TEST(test_a_zone_id_that_is_not_the_targets) {
     static const struct row rows[] = {

@@ -41,8 +41,7 @@ static const struct {
     enum error_code code;
     const char *shown; /* the secret, or words of the message */
 } rows[] = {
-#define ROW(saved, code, shown)                                                                    \
-    { saved, sizeof(saved) - 1, code, shown }
+#define ROW(saved, code, shown) {saved, sizeof(saved) - 1, code, shown}
     ROW("hunter2", ERROR_OK, "hunter2"),
     ROW("hunter2\n", ERROR_OK, "hunter2"),
     ROW("\xef\xbb\xbfhunter2\r\n\r\n", ERROR_OK, "hunter2"),

@@ -86,7 +86,7 @@ static void print_allowances(FILE *out) {
 }
 
 static void print_patience(FILE *out) {
-    _Static_assert(LONG_WAIT == 4, "the words below name the number");
+    static_assert(LONG_WAIT == 4, "the words below name the number");
     static const char *const words[] = {[PATIENCE_AT_ONCE] = "at once",
                                         [PATIENCE_CONFIRM] = "after `confirm`",
                                         [PATIENCE_LONG_CONFIRM] = "after four times `confirm`",

@@ -7,7 +7,9 @@
 
 TEST(test_limits) {
 #define LIMIT(name, released)                                                                      \
-    { #name, (name), (released) }
+    {                                                                                              \
+        #name, (name), (released)                                                                  \
+    }
     static const struct {
         const char *name;
         uint64_t value, released;

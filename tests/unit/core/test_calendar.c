@@ -4,7 +4,7 @@
 #include "core/schedule.h"
 #include "core_test.h"
 
-#define AT(hours) ((uint32_t)((int)ZONE_MINUTES_ZERO + (int)((hours)*60)))
+#define AT(hours) ((uint32_t)((int)ZONE_MINUTES_ZERO + (int)((hours) * 60)))
 #define QUARTERS 0x249u
 
 static const struct {

@@ -127,7 +127,7 @@ TEST(test_overrides_prevent_it_and_stop_it, PLAY) {
 
 #define REFUSED_WITH(error, field, value)                                                          \
     do {                                                                                           \
-        __typeof__(field) before = (field);                                                        \
+        typeof(field) before = (field);                                                            \
         (field) = (value);                                                                         \
         assert_int_equal(raise_early(group, WEST), error);                                         \
         (field) = before;                                                                          \

@@ -141,7 +141,7 @@ TEST(test_apply_checks_the_entry, setup, teardown_group) {
 
 #define REFUSED_WITH(error, field, value)                                                          \
     do {                                                                                           \
-        __typeof__(field) kept = (field);                                                          \
+        typeof(field) kept = (field);                                                              \
         (field) = (value);                                                                         \
         assert_int_equal(repair(group), error);                                                    \
         (field) = kept;                                                                            \

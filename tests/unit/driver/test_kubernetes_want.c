@@ -289,7 +289,7 @@ TEST(copies_are_counted) {
         json_t *scaler = load(rows[i].scaler);
         const struct kubernetes_reading reading = {object, scaler};
         const struct kubernetes_want want = {CAPACITY_RAISED, 0, "", RUN_OUTAGE_REFUSE};
-        const __typeof__(rows[i].copies) *wanted = &rows[i].copies;
+        const typeof(rows[i].copies) *wanted = &rows[i].copies;
         struct capacity_seen seen;
         struct error error;
         assert_int_equal(kubernetes_interpret_reading(&reading, &want, &seen, &error), ERROR_OK);

@@ -2,7 +2,6 @@
 #ifndef TEST_ENDPOINTS_HTTP_CLIENT_H
 #define TEST_ENDPOINTS_HTTP_CLIENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef TEST_EXECUTOR_SCENE_H
 #define TEST_EXECUTOR_SCENE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 
@@ -59,9 +58,9 @@ struct played_proposal {
 
 /* One driver for every kind of target. */
 #define SCENE_DRIVERS(scene)                                                                       \
-    { SAME_THREE(&(scene)->driver), SAME_THREE(&(scene)->driver), &(scene)->driver }
+    {SAME_THREE(&(scene)->driver), SAME_THREE(&(scene)->driver), &(scene)->driver}
 #define SAME_THREE(driver) driver, driver, driver
-_Static_assert(TARGET_KIND_COUNT == 7, "so many");
+static_assert(TARGET_KIND_COUNT == 7, "so many");
 
 struct scene {
     struct group group;

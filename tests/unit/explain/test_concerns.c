@@ -381,10 +381,8 @@ static const char *trouble(const void *context, const char *service, uint32_t st
 }
 
 #define MOVING                                                                                     \
-    {                                                                                              \
-        "moving", "nocturnal", "us-east-1 -> us-west-2, epoch 2, by alice",                        \
-            "noctuactl watch nocturnal"                                                            \
-    }
+    {"moving", "nocturnal", "us-east-1 -> us-west-2, epoch 2, by alice",                           \
+     "noctuactl watch nocturnal"}
 
 /* The region serves, and nobody can write its records: told after 30 s, with the target's words. */
 TEST(test_a_step_that_waits, SHOWN) {

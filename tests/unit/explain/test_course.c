@@ -15,8 +15,8 @@
 #include "move_scene.h"
 
 static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
-static const enum opinion_value only_north[REGION_MAX] = {OPINION_DOWN,
-                                                          OPINION_DOWN, [NORTH] = OPINION_UP};
+static const enum opinion_value only_north[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN,
+                                                          [NORTH] = OPINION_UP};
 
 static void expect_course(const char *waits_for, const char *text) {
     struct facts facts;

@@ -307,11 +307,11 @@ TEST(test_ready_answers_at_every_moment_of_a_move, SHOWN) {
         {false, OPINION_UP, OPINION_DOWN, TURN_REDIRECT},
         {false, OPINION_DOWN, OPINION_DOWN, TURN_REDIRECT},
     };
-    static const enum opinion_value outage[REGION_MAX] = {OPINION_DOWN,
-                                                          OPINION_UP, [NORTH] = OPINION_UP};
+    static const enum opinion_value outage[REGION_MAX] = {OPINION_DOWN, OPINION_UP,
+                                                          [NORTH] = OPINION_UP};
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        const enum opinion_value later[REGION_MAX] = {rows[i].east,
-                                                      rows[i].west, [NORTH] = OPINION_UP};
+        const enum opinion_value later[REGION_MAX] = {rows[i].east, rows[i].west,
+                                                      [NORTH] = OPINION_UP};
         open_with(WITH_NORTH);
         if (rows[i].is_switchover) {
             begin_switchover(STEP_LEASE);

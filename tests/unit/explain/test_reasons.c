@@ -76,8 +76,8 @@ static const struct words {
     {UNKNOWN_REASON, "other", "unfit",
      "is held back for a reason that only the leader's version knows", "could not take the users"},
 };
-_Static_assert(ARRAY_LENGTH(objections) == REASON_COPIES + REASON_COUNT - REASON_NEW_WRITES,
-               "each objection, and an unknown one");
+static_assert(ARRAY_LENGTH(objections) == REASON_COPIES + REASON_COUNT - REASON_NEW_WRITES,
+              "each objection, and an unknown one");
 
 static void rule(uint32_t to, enum allowance allowance, uint32_t reason, uint64_t turn_ms) {
     struct command *command = group_new_ruling(played, 0, allowance);
@@ -218,8 +218,8 @@ TEST(test_each_wait_is_named, TOLD) {
          "doesn't pass its checks yet, since before_switch began."},
         {UNKNOWN_REASON, "other", "is held back for a reason that only the leader's version"},
     };
-    _Static_assert(ARRAY_LENGTH(waits) == REASON_NEW_WRITES - REASON_COPIES + 1,
-                   "each, and unknown");
+    static_assert(ARRAY_LENGTH(waits) == REASON_NEW_WRITES - REASON_COPIES + 1,
+                  "each, and unknown");
     open_failover(0);
     for (size_t i = 0; i < ARRAY_LENGTH(waits); i++) {
         rule(WEST, ALLOW_CUT_OVER, waits[i].reason, 0);

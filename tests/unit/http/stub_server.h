@@ -2,7 +2,6 @@
 #ifndef TESTS_DRIVER_STUB_SERVER_H
 #define TESTS_DRIVER_STUB_SERVER_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 #include "base/buffer.h"

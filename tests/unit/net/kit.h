@@ -3,8 +3,6 @@
 #ifndef TEST_NET_KIT_H
 #define TEST_NET_KIT_H
 
-#include <stdbool.h>
-
 #include "../../support/unit_helpers.h"
 #include <uv.h>
 

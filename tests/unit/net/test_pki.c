@@ -327,7 +327,7 @@ TEST(test_uris) {
     struct tls_peer operator;
     assert_int_equal(
         tls_peer_parse_uri("noctua://alpha/user/a?role=operator&owner=platform&owner=web",
-                           &operator, & error),
+                           &operator, &error),
         ERROR_OK);
     assert_string_equal(operator.owners, "platform,web");
     assert_true(tls_owners_include(operator.owners, "web"));

@@ -335,6 +335,7 @@ TEST(test_no_answer, open_server, close_server) {
     assert_int_equal(getsockname(listener, (struct sockaddr *)&address, &length), 0);
     for (unsigned i = 0; i < FILLERS; i++) {
         fillers[i] = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+        /* NOLINTNEXTLINE(bugprone-unused-return-value): the connection only fills the backlog */
         (void)connect(fillers[i], (struct sockaddr *)&address, sizeof address);
     }
     uint64_t before = uv_hrtime();

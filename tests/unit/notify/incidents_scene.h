@@ -127,7 +127,7 @@ static inline void pass(uint64_t ms) {
             static const struct http_response ok = {
                 .sent = true, .status = 200, .body = "ok", .body_size_bytes = 2};
             scene.calls[i].on_response(scene.calls[i].context, scene.calls[i].is_chat ? &ok
-                                                               : fails                ? &failure
+                                                               : fails ? &failure
                                                                        : &scene.answer);
         }
         scene.call_count = 0;

@@ -3,7 +3,6 @@
 #define TEST_OPERATOR_CLIENT_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -5,7 +5,6 @@
 #define TEST_OPERATORS_PLAYED_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -30,7 +30,9 @@ static uint64_t asked_ms; /* when `admin` last sent a request */
 static uint32_t seed, turn_number;
 static uint64_t chance;
 /* How often each rule had something to check. */
-static struct { uint32_t well, countdowns, failovers, commands; } checked;
+static struct {
+    uint32_t well, countdowns, failovers, commands;
+} checked;
 /* The commands that were typed in this walk, each with the state in which that was done. */
 static json_t *typed;
 

@@ -25,12 +25,12 @@ TEST(test_roles, set_up, tear_down) {
     uint64_t before = node.group.index;
     expect(ask(&viewer, &request), 9, "ROLE");
     assert_int_equal(node.group.index, before);
-    expect(ask(&operator, & request), 0, "");
+    expect(ask(&operator, &request), 0, "");
     assert_string_equal(node.group.state->overrides[0].actor, "oscar");
     assert_string_equal(node.group.state->overrides[0].reason, "bad deploy");
     make_move(&request, &move, "us-east-1", false);
     move.kind = NOCTUA__MOVE_REQUEST__KIND__ADOPT;
-    expect(ask(&operator, & request), 9, "ROLE");
+    expect(ask(&operator, &request), 9, "ROLE");
     make_override(&request, &override, NOCTUA__OVERRIDE_REQUEST__KIND__VETO, 0);
     override.end = true;
     expect(ask(&admin, &request), 0, "");

@@ -3,8 +3,6 @@
 #ifndef TEST_OPERATORS_TYPED_H
 #define TEST_OPERATORS_TYPED_H
 
-#include <stdbool.h>
-
 #include "noctua.pb-c.h"
 
 #define TYPED_ID "7-00ff" /* the ID of every command */

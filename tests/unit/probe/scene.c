@@ -127,7 +127,6 @@ struct probe_target scene_target(enum probe_type type, const char *check, const 
                                   .critical = true};
     va_list arguments;
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): the analyzer's own mistake */
     (void)vsnprintf(target.url, sizeof target.url, format, arguments);
     va_end(arguments);
     (void)TEXT_COPY(target.check, check);

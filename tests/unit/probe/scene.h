@@ -3,7 +3,6 @@
 #ifndef TEST_PROBE_SCENE_H
 #define TEST_PROBE_SCENE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "probe/engine.h"

@@ -211,6 +211,7 @@ uint16_t hanging_port(void) {
                                   .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}};
     for (size_t i = 0; i < FILLERS; i++) {
         int filler = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+        /* NOLINTNEXTLINE(bugprone-unused-return-value): the connection only fills the backlog */
         (void)connect(filler, (const struct sockaddr *)&address, sizeof address);
     }
     return port;

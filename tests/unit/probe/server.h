@@ -4,7 +4,6 @@
 #ifndef TEST_PROBE_SERVER_H
 #define TEST_PROBE_SERVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 #include <uv.h>

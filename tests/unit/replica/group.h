@@ -3,7 +3,6 @@
 #ifndef TESTS_REPLICA_GROUP_H
 #define TESTS_REPLICA_GROUP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

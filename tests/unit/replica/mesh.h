@@ -4,7 +4,6 @@
 #ifndef TESTS_REPLICA_MESH_H
 #define TESTS_REPLICA_MESH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -55,7 +55,6 @@ static void violate(const char *format, ...) __attribute__((format(printf, 1, 2)
 static void violate(const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
-    /* NOLINTNEXTLINE(clang-analyzer-valist.Uninitialized): the line above has set it */
     (void)vsnprintf(shared->words, sizeof shared->words, format, arguments);
     va_end(arguments);
     atomic_store(&shared->violated, true);

@@ -61,7 +61,8 @@ static void run(const char *format, ...) {
     va_start(arguments, format);
     (void)vsnprintf(command, sizeof command, format, arguments);
     va_end(arguments);
-    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): copies a test's own files */
+    /* NOLINTNEXTLINE(cert-env33-c,bugprone-command-processor): copies a test's own files */
+    assert_int_equal(system(command), 0);
 }
 
 static bool is_applied(struct group *group, void *context) {

@@ -19,7 +19,8 @@ static void copy_tree(const struct group_node *node, const char *from, const cha
     char command[1024];
     (void)snprintf(command, sizeof command, "rm -rf '%s%s' && cp -a '%s%s' '%s%s'", node->directory,
                    to, node->directory, from, node->directory, to);
-    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): a test's own directories */
+    /* NOLINTNEXTLINE(cert-env33-c,bugprone-command-processor): a test's own directories */
+    assert_int_equal(system(command), 0);
 }
 
 /* Since then: a majority has answered. */

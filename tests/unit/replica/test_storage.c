@@ -208,7 +208,8 @@ TEST(test_log_is_gone) {
     group_write(group, 5, 1);
     group_stop_node(group, 0);
     (void)snprintf(command, sizeof command, "rm -f '%s'/raft/*", group->nodes[0].directory);
-    assert_int_equal(system(command), 0); /* NOLINT(cert-env33-c): a test's own directory */
+    /* NOLINTNEXTLINE(cert-env33-c,bugprone-command-processor): a test's own directory */
+    assert_int_equal(system(command), 0);
     assert_refused(group, ERROR_CORRUPT, "is gone");
     group_finish(group);
 }

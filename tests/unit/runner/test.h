@@ -27,7 +27,7 @@
             .name = #function, .test_func = function, __VA_ARGS__};                                \
         test_register(&this_test, __LINE__);                                                       \
     }                                                                                              \
-    static void function(__attribute__((unused)) void **state)
+    static void function([[maybe_unused]] void **state)
 
 void test_register(const struct CMUnitTest *test, int line);
 

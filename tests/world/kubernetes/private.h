@@ -2,8 +2,6 @@
 #ifndef WORLD_KUBERNETES_PRIVATE_H
 #define WORLD_KUBERNETES_PRIVATE_H
 
-#include <stdbool.h>
-
 #include "kubernetes/cluster.h"
 
 struct cluster_object;

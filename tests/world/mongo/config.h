@@ -4,7 +4,6 @@
 #define WORLD_MONGO_CONFIG_H
 
 #include <bson/bson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "set.h"

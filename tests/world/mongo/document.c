@@ -154,7 +154,7 @@ static void document_set(const bson_t *document, const bson_iter_t *value, bool 
     }
 }
 
-static void document_change_by(bson_t *whole, const char *operator, bson_iter_t * value) {
+static void document_change_by(bson_t *whole, const char *operator, bson_iter_t *value) {
     bson_t next = BSON_INITIALIZER;
     if (text_equal(operator, "$unset")) {
         bson_copy_to_excluding_noinit(whole, &next, bson_iter_key(value), NULL);
@@ -184,7 +184,7 @@ void mongo_document_change(const bson_t *document, const bson_t *change, bson_t 
     }
     bson_copy_to(document, &whole);
     do {
-        if (bson_iter_recurse(&operator, & value)) {
+        if (bson_iter_recurse(&operator, &value)) {
             while (bson_iter_next(&value)) {
                 document_change_by(&whole, bson_iter_key(&operator), &value);
             }

@@ -4,7 +4,6 @@
 #define WORLD_MONGO_OPLOG_H
 
 #include <bson/bson.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

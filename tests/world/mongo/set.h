@@ -18,7 +18,6 @@
 #define WORLD_MONGO_SET_H
 
 #include <bson/bson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define MONGO_PROCESSES_MAX 50 /* as many as a set can have members */

@@ -8,7 +8,6 @@
 #ifndef PKI_PKI_H
 #define PKI_PKI_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef AWS_CREDENTIAL_H
 #define AWS_CREDENTIAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,8 +3,6 @@
 #ifndef AWS_ENDPOINT_H
 #define AWS_ENDPOINT_H
 
-#include <stdbool.h>
-
 #include "base/buffer.h"
 #include "base/error.h"
 

@@ -3,7 +3,6 @@
 #ifndef AWS_ERROR_H
 #define AWS_ERROR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/error.h"

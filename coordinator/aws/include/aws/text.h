@@ -6,7 +6,6 @@
 #ifndef AWS_TEXT_H
 #define AWS_TEXT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buffer.h"

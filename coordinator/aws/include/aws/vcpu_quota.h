@@ -3,7 +3,6 @@
 #ifndef AWS_VCPU_QUOTA_H
 #define AWS_VCPU_QUOTA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef AWS_XML_DOCUMENT_H
 #define AWS_XML_DOCUMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

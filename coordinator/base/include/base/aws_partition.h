@@ -4,8 +4,6 @@
 #ifndef BASE_AWS_PARTITION_H
 #define BASE_AWS_PARTITION_H
 
-#include <stdbool.h>
-
 #define AWS_REGION_SIZE 33
 
 struct aws_partition {

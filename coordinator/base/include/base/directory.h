@@ -8,7 +8,7 @@
 
 #include "base/error.h"
 
-#define DIRECTORY_OWN_GROUP ((gid_t)-1)
+#define DIRECTORY_OWN_GROUP ((gid_t) - 1)
 
 /* Stores the path "directory/name" in ret_path. Returns ERROR_LIMIT if the path is too long. */
 enum error_code directory_path(const char *directory, const char *name, char ret_path[PATH_MAX],

@@ -5,7 +5,6 @@
 #define BASE_ERROR_H
 
 #include <stdarg.h>
-#include <stdbool.h>
 
 /*            code         text                       worth trying again as it is */
 #define ERROR_TABLE(X)                                                                             \

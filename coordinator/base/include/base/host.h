@@ -3,8 +3,6 @@
 #ifndef BASE_HOST_H
 #define BASE_HOST_H
 
-#include <stdbool.h>
-
 /* Whether the host is `localhost`, an address in 127.0.0.0/8, or ::1 in brackets. No name is
  * looked up. */
 bool host_is_loopback(const char *host);

@@ -2,7 +2,6 @@
 #ifndef BASE_NUMBER_H
 #define BASE_NUMBER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 static inline uint64_t larger(uint64_t a, uint64_t b) {

@@ -2,7 +2,6 @@
 #ifndef BASE_SHELL_WORDS_H
 #define BASE_SHELL_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "base/buffer.h"

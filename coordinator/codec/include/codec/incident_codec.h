@@ -16,7 +16,6 @@
 #ifndef CODEC_INCIDENT_CODEC_H
 #define CODEC_INCIDENT_CODEC_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,6 @@
 #ifndef CONFIG_ALIAS_ZONE_H
 #define CONFIG_ALIAS_ZONE_H
 
-#include <stdbool.h>
-
 #include "core/limits.h"
 
 /* Returns the Route 53 hosted zone ID of an AWS endpoint, such as a load balancer, or NULL if the

@@ -3,8 +3,6 @@
 #ifndef CONFIG_INPUT_PATTERN_H
 #define CONFIG_INPUT_PATTERN_H
 
-#include <stdbool.h>
-
 /* NULL, or what is wrong with the pattern and how to mend it. */
 const char *input_pattern_mistake(const char *pattern);
 

@@ -7,7 +7,6 @@
 #ifndef CONFIG_MONGO_URI_H
 #define CONFIG_MONGO_URI_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -8,7 +8,6 @@
 #ifndef CONFIG_NAME_FINDINGS_H
 #define CONFIG_NAME_FINDINGS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/spec.h"

@@ -3,8 +3,6 @@
 #ifndef CONFIG_SCHEDULE_TEXT_H
 #define CONFIG_SCHEDULE_TEXT_H
 
-#include <stdbool.h>
-
 #include "core/spec.h"
 
 #define SCHEDULE_TEXT_SIZE 192

@@ -3,8 +3,6 @@
 #ifndef CONFIG_SOURCES_H
 #define CONFIG_SOURCES_H
 
-#include <stdbool.h>
-
 #include "core/spec.h"
 
 /* Copies the check's PromQL query to ret_query, with `region` in place of each $region. Returns

@@ -3,8 +3,6 @@
 #ifndef CONFIG_TIME_ZONE_H
 #define CONFIG_TIME_ZONE_H
 
-#include <stdbool.h>
-
 #include "core/spec.h"
 
 #define TIME_ZONE_DIRECTORY "/usr/share/zoneinfo"

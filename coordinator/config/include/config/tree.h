@@ -4,7 +4,6 @@
 #ifndef CONFIG_TREE_H
 #define CONFIG_TREE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

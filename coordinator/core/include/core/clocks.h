@@ -5,7 +5,6 @@
 #ifndef CORE_CLOCKS_H
 #define CORE_CLOCKS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/policy.h"

@@ -6,7 +6,6 @@
 #ifndef CORE_COMMAND_H
 #define CORE_COMMAND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/database.h"

@@ -5,7 +5,6 @@
 #ifndef CORE_DATABASE_H
 #define CORE_DATABASE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/gate.h"

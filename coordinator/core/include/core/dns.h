@@ -4,7 +4,6 @@
 #ifndef CORE_DNS_H
 #define CORE_DNS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

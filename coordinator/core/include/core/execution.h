@@ -7,7 +7,6 @@
 #ifndef CORE_EXECUTION_H
 #define CORE_EXECUTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

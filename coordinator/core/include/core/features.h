@@ -7,7 +7,6 @@
 #ifndef CORE_FEATURES_H
 #define CORE_FEATURES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define FEATURE_LEVEL_FIRST 1
@@ -32,8 +31,8 @@ enum feature {
 };
 
 #define X(NAME, level, sentence)                                                                   \
-    _Static_assert((level) > FEATURE_LEVEL_FIRST && (level) <= FEATURE_LEVEL_NEWEST,               \
-                   "FEATURE_" #NAME " needs a level that this build has");
+    static_assert((level) > FEATURE_LEVEL_FIRST && (level) <= FEATURE_LEVEL_NEWEST,                \
+                  "FEATURE_" #NAME " needs a level that this build has");
 #include "core/features.def"
 #undef X
 

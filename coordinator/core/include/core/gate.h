@@ -4,7 +4,6 @@
 #ifndef CORE_GATE_H
 #define CORE_GATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"
@@ -141,7 +140,7 @@ enum gate {
 #undef X
         GATE_COUNT
 };
-_Static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
+static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
 /* The gate target_ready fails with this value if a zone, replica set or latch has a fence whose
  * epoch is newer than any that the group knows. */

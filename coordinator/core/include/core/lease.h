@@ -9,7 +9,6 @@
 #ifndef CORE_LEASE_H
 #define CORE_LEASE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/state.h"

@@ -9,7 +9,6 @@
 #ifndef CORE_LEDGER_H
 #define CORE_LEDGER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -9,7 +9,6 @@
 #ifndef CORE_MESSAGE_H
 #define CORE_MESSAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/state.h"

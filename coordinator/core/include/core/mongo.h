@@ -7,7 +7,6 @@
 #ifndef CORE_MONGO_H
 #define CORE_MONGO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

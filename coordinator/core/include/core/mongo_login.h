@@ -4,8 +4,6 @@
 #ifndef CORE_MONGO_LOGIN_H
 #define CORE_MONGO_LOGIN_H
 
-#include <stdbool.h>
-
 enum mongo_login_fault {
     LOGIN_FAULT_NONE, /* no fault, or the node doesn't report the cause */
     LOGIN_FAULT_REFUSED,

@@ -3,7 +3,6 @@
 #ifndef CORE_MONGO_REGION_H
 #define CORE_MONGO_REGION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

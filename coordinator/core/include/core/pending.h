@@ -4,7 +4,6 @@
 #ifndef CORE_PENDING_H
 #define CORE_PENDING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/state.h"

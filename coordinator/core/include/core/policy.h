@@ -7,7 +7,6 @@
 #ifndef CORE_POLICY_H
 #define CORE_POLICY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/command.h"

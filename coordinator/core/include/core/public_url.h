@@ -4,7 +4,6 @@
 #ifndef CORE_PUBLIC_URL_H
 #define CORE_PUBLIC_URL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/spec.h"

@@ -5,7 +5,6 @@
 #ifndef CORE_REACH_H
 #define CORE_REACH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

@@ -7,7 +7,6 @@
 #ifndef CORE_RULE_H
 #define CORE_RULE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/policy.h"

@@ -3,7 +3,6 @@
 #ifndef CORE_RULE_ROWS_H
 #define CORE_RULE_ROWS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/state.h"

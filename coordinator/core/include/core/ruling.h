@@ -10,7 +10,6 @@
 #ifndef CORE_RULING_H
 #define CORE_RULING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/gate.h"
@@ -44,7 +43,7 @@ enum reason_kind {
 };
 
 #define REASON_BIT(reason) (UINT32_C(1) << (reason))
-_Static_assert(REASON_COUNT <= 32, "reasons are bits of a uint32_t");
+static_assert(REASON_COUNT <= 32, "reasons are bits of a uint32_t");
 
 /* The placeholder for a deadline whose wait hasn't begun yet. It is later than any real time, and a
  * later ruling replaces it when the wait begins. */

@@ -7,7 +7,6 @@
 #ifndef CORE_RUN_H
 #define CORE_RUN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/execution.h"

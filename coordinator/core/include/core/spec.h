@@ -7,7 +7,6 @@
 #ifndef CORE_SPEC_H
 #define CORE_SPEC_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/limits.h"

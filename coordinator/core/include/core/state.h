@@ -7,7 +7,6 @@
 #ifndef CORE_STATE_H
 #define CORE_STATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/execution.h"

@@ -5,7 +5,6 @@
 #ifndef DRIVER_BY_HAND_H
 #define DRIVER_BY_HAND_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buffer.h"

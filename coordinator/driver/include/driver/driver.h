@@ -8,7 +8,6 @@
 #ifndef DRIVER_DRIVER_H
 #define DRIVER_DRIVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #define DRIVER_NAME_QUERY_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

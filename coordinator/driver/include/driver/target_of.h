@@ -4,8 +4,6 @@
 #ifndef DRIVER_TARGET_OF_H
 #define DRIVER_TARGET_OF_H
 
-#include <stdbool.h>
-
 #include "core/state.h"
 #include "driver/driver.h"
 

@@ -19,7 +19,6 @@
 #ifndef ENDPOINTS_ENDPOINTS_H
 #define ENDPOINTS_ENDPOINTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

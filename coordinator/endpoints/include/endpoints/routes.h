@@ -9,7 +9,6 @@
 #ifndef ENDPOINTS_ROUTES_H
 #define ENDPOINTS_ROUTES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/buffer.h"

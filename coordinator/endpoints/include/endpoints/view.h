@@ -5,7 +5,6 @@
 #ifndef ENDPOINTS_VIEW_H
 #define ENDPOINTS_VIEW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef EXECUTOR_EXECUTOR_H
 #define EXECUTOR_EXECUTOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -4,7 +4,6 @@
 #ifndef EXECUTOR_LEADER_H
 #define EXECUTOR_LEADER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -10,7 +10,6 @@
 #ifndef EXECUTOR_LEASES_H
 #define EXECUTOR_LEASES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/lease.h"

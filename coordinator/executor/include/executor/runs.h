@@ -5,7 +5,6 @@
 #ifndef EXECUTOR_RUNS_H
 #define EXECUTOR_RUNS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

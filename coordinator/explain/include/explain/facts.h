@@ -7,7 +7,6 @@
 #ifndef EXPLAIN_FACTS_H
 #define EXPLAIN_FACTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/alarm.h"

@@ -5,7 +5,6 @@
 #define HTTP_MULTI_H
 
 #include <curl/curl.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -6,7 +6,6 @@
 #ifndef MAIN_NODE_H
 #define MAIN_NODE_H
 
-#include <stdbool.h>
 #include <uv.h>
 
 #include "endpoints/publisher.h"

@@ -20,7 +20,6 @@
 #define MONGO_CLIENT_H
 
 #include <bson/bson.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

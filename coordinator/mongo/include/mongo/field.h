@@ -4,7 +4,6 @@
 #define MONGO_FIELD_H
 
 #include <bson/bson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Points the iterator `ret` at the field. False: there is no such field. */

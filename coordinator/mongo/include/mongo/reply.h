@@ -9,7 +9,6 @@
 #define MONGO_REPLY_H
 
 #include <bson/bson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/mongo.h"

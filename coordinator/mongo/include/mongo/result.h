@@ -2,7 +2,6 @@
 #ifndef MONGO_RESULT_H
 #define MONGO_RESULT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* code, text (the stable word, below MONGO_TROUBLE_SIZE characters), meaning */

@@ -11,7 +11,6 @@
 #ifndef NET_FRAME_H
 #define NET_FRAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #ifndef NET_PEERS_H
 #define NET_PEERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

@@ -8,8 +8,6 @@
 #ifndef NET_PEM_H
 #define NET_PEM_H
 
-#include <stdbool.h>
-
 #include <openssl/bio.h>
 #include <openssl/evp.h>
 #include <openssl/x509.h>

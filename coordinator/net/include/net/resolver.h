@@ -10,7 +10,6 @@
 #define NET_RESOLVER_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>

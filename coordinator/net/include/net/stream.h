@@ -11,7 +11,6 @@
 #ifndef NET_STREAM_H
 #define NET_STREAM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

@@ -20,7 +20,6 @@
 #ifndef NET_TLS_H
 #define NET_TLS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/error.h"

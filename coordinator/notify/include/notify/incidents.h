@@ -7,7 +7,6 @@
 #ifndef NOTIFY_INCIDENTS_H
 #define NOTIFY_INCIDENTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

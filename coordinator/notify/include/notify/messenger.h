@@ -15,7 +15,6 @@
 #ifndef NOTIFY_MESSENGER_H
 #define NOTIFY_MESSENGER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

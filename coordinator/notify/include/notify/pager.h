@@ -10,7 +10,6 @@
 #ifndef NOTIFY_PAGER_H
 #define NOTIFY_PAGER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -11,7 +11,6 @@
 #ifndef NOTIFY_WAKES_H
 #define NOTIFY_WAKES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/queue.h>
 

@@ -13,7 +13,6 @@
 #ifndef OPERATORS_SERVER_H
 #define OPERATORS_SERVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

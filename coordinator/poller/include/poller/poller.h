@@ -13,7 +13,6 @@
 #ifndef POLLER_POLLER_H
 #define POLLER_POLLER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

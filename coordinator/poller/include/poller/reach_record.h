@@ -6,7 +6,6 @@
 #ifndef POLLER_REACH_RECORD_H
 #define POLLER_REACH_RECORD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/policy.h"

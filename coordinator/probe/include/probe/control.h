@@ -8,7 +8,6 @@
 #ifndef PROBE_CONTROL_H
 #define PROBE_CONTROL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "probe/engine.h"

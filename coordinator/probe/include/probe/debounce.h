@@ -21,7 +21,6 @@
 #ifndef PROBE_DEBOUNCE_H
 #define PROBE_DEBOUNCE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -15,7 +15,6 @@
 #ifndef PROBE_ENGINE_H
 #define PROBE_ENGINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>

@@ -33,7 +33,6 @@
 #ifndef PROBE_MONGO_H
 #define PROBE_MONGO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

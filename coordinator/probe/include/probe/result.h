@@ -8,7 +8,6 @@
 #ifndef PROBE_RESULT_H
 #define PROBE_RESULT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum probe_result_kind { PROBE_KIND_OK, PROBE_KIND_FAIL, PROBE_KIND_VOID };

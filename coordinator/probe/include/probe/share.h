@@ -4,7 +4,6 @@
 #ifndef PROBE_SHARE_H
 #define PROBE_SHARE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/state.h"

@@ -16,7 +16,6 @@
 #ifndef REPLICA_REPLICA_H
 #define REPLICA_REPLICA_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <uv.h>
 

@@ -5,7 +5,6 @@
 #ifndef REPLICA_TRANSPORT_H
 #define REPLICA_TRANSPORT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <uv.h>

@@ -4,8 +4,6 @@
 #ifndef REPLICA_TRIAL_H
 #define REPLICA_TRIAL_H
 
-#include <stdbool.h>
-
 #include "base/error.h"
 
 struct trial {

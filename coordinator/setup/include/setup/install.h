@@ -3,8 +3,6 @@
 #ifndef SETUP_INSTALL_H
 #define SETUP_INSTALL_H
 
-#include <stdbool.h>
-
 #include "config/config.h"
 
 #define CONFIG_DEFAULT "/etc/noctua/noctuad.yaml"

@@ -8,7 +8,6 @@
 #ifndef WATCH_INSPECTOR_H
 #define WATCH_INSPECTOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/policy.h"

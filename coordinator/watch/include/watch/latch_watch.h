@@ -11,7 +11,6 @@
 #ifndef WATCH_LATCH_WATCH_H
 #define WATCH_LATCH_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "core/state.h"

@@ -8,7 +8,6 @@
 #ifndef EXPLAIN_CONCERNS_H
 #define EXPLAIN_CONCERNS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

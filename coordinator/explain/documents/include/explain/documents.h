@@ -125,7 +125,6 @@
 #define EXPLAIN_DOCUMENTS_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "base/advice.h"

@@ -8,7 +8,6 @@
 #ifndef EXPLAIN_PREVIEW_H
 #define EXPLAIN_PREVIEW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "explain/facts.h"

@@ -8,7 +8,6 @@
 #ifndef EXPLAIN_REHEARSAL_H
 #define EXPLAIN_REHEARSAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "explain/facts.h"

@@ -38,7 +38,7 @@ bool facts_uri_names_no_member(const struct facts *facts, uint32_t service, char
 bool set_would_impose(const struct left_out *left_out, const struct mongo_view *view);
 /* Returns true if some node has read the replica set's config, and that config doesn't list `host`
  * as a member. */
-bool set_has_left_out(const struct mongo_facts *facts, const char *host);
+bool set_has_left_out(const struct mongo_facts *set, const char *host);
 
 /* A move tests the new primary with a write, which normally a majority of the members must
  * acknowledge. Returns true if the previewed move would require only the primary's acknowledgement

@@ -3,7 +3,6 @@
 #ifndef EXPLAIN_CONCERN_H
 #define EXPLAIN_CONCERN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -11,7 +10,7 @@
 #include "base/alarm.h"
 
 #define CONCERN_TEXT_SIZE 512
-_Static_assert(ADVICE_SIZE <= CONCERN_TEXT_SIZE, "a concern has room for every command");
+static_assert(ADVICE_SIZE <= CONCERN_TEXT_SIZE, "a concern has room for every command");
 
 enum concern_level {
     CONCERN_KNOW, /* information only: nobody has to act */

@@ -6,7 +6,6 @@
 #define EXPLAIN_DOCUMENT_MEMORY_H
 
 #include <jansson.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 /* Makes every failed allocation in the JSON library jansson set this thread's out-of-memory flag.
