@@ -44,6 +44,9 @@ add_project_arguments(
   language: 'c',
 )
 
+# Not every GCC asks for this, and a package's debug symbols are found by it.
+add_project_link_arguments('-Wl,--build-id', language: 'c')
+
 if get_option('small_limits')
   add_project_arguments('-DNOCTUA_SMALL_LIMITS', language: 'c')
 endif

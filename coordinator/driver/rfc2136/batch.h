@@ -4,8 +4,6 @@
 #ifndef DRIVER_RFC2136_BATCH_H
 #define DRIVER_RFC2136_BATCH_H
 
-/* Without stdbool.h before it, ldns defines a bool of its own. */
-
 #include <ldns/ldns.h>
 
 #include "driver/zone_survey.h"

@@ -90,11 +90,26 @@ def test_meson_names_everything_that_lacks(tree, tmp_path):
 @pytest.mark.parametrize("versions, named, chosen", [
     ({"gcc": "16.2.0"}, "", "gcc"), ({"gcc": "17"}, "", "gcc"), ({"gcc": "12", "gcc-16": "16"}, "", "gcc-16"),
     ({"gcc": "14"}, "", "clang-22"), ({}, "", "clang-22"), ({"gcc": "16"}, "mine", "mine")])
-def test_the_compiler_is_gcc_16_where_there_is_one(tmp_path, versions, named, chosen):
+def test_the_compiler_is_gcc_16_where_there_is_one(tree, tmp_path, versions, named, chosen):
     for name, version in {"clang-22": "22", **versions}.items():
         write(tmp_path / name, f"#!/bin/sh\necho {version}\n", 0o755)
-    done = run("/bin/bash", "-c", '. "$0" && compiler_choose', DEPLOY / "bootstrap/compiler", PATH=tmp_path, CC=named)
-    assert (done.returncode, done.stdout) == (0, f"{chosen}\n")
+    (tmp_path / "dirname").symlink_to("/usr/bin/dirname")
+    done = run("/bin/bash", "-c", '. "$0" && compiler_choose', tree / "deploy/bootstrap/compiler",
+               PATH=tmp_path, CC=named)
+    assert (done.returncode, done.stdout.removeprefix(f"{tmp_path}/")) == (0, f"{chosen}\n")
+
+
+def test_a_build_is_kept_when_sudo_drops_its_compiler(tree, tmp_path):
+    for script in ("install", "raft"):
+        write(tree / "deploy/bootstrap" / script, "#!/bin/sh\n", 0o755)
+    write(tmp_path / "own/gcc", "#!/bin/sh\necho 16\n", 0o755)
+    write(tmp_path / "bin/meson", f'#!/bin/sh\nmkdir "$2"; touch "$2/build.ninja"; echo "$CC" >>{tmp_path}/used\n',
+          0o755)
+    plain = f"{tmp_path}/bin:/usr/bin"
+    for path, named in ((f"{tmp_path}/own:{plain}", ""), (plain, ""), (plain, "/other/gcc")):
+        done = run(tree / "deploy/bootstrap/configure", "release", PATH=path, CC=named)
+        assert done.returncode == 0, done
+    assert (tmp_path / "used").read_text().split() == [f"{tmp_path}/own/gcc", "/other/gcc"]
 
 
 def test_meson_refuses_an_old_compiler(tree):
