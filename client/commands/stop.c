@@ -102,7 +102,7 @@ static uint64_t remember_index(struct stop_wait *wait, uint64_t applied_index) {
 }
 
 static struct stop_obstacle look(struct stop_wait *wait) {
-    struct stop_documents documents = {NULL};
+    struct stop_documents documents = {};
     struct stop_obstacle found = {.cause = STOP_NO_LEADER};
     if (fetch(wait, "status", &documents.status, found.words) &&
         fetch(wait, "runs", &documents.runs, found.words) &&

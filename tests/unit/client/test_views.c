@@ -28,7 +28,7 @@ TEST(test_alike_services_share_a_line) {
     json_t *status = json_of("{\"services\": [], \"concerns\": [], \"approvals\": [{\"region\": "
                              "\"east\", \"command\": \"all\", \"services\": [1, 2]}]}");
     for (int i = 0; i < 10; i++) {
-        char name[8];
+        char name[16];
         (void)snprintf(name, sizeof name, "s%d", i);
         json_array_append_new(json_object_get(status, "services"),
                               json_pack("{sn sn sn s{sn sn} ss ss si}", "active", "mode", "target",

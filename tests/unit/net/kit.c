@@ -267,7 +267,11 @@ static void create_node(struct kit_node *node, const struct peers_peer *peers, u
         .listen_port = port,
         .peers = peers,
         .peer_count = count,
-        .callbacks = {fill_hello, check_hello, on_refused, on_link, on_message},
+        .callbacks = {.fill_hello = fill_hello,
+                      .check_hello = check_hello,
+                      .on_refused = on_refused,
+                      .on_link = on_link,
+                      .on_message = on_message},
         .context = node,
     };
     check(peers_create(&loop, &clock_system, &entropy_system, &options, &node->peers, &error),

@@ -198,8 +198,12 @@ enum error_code group_start_node(struct group *group, uint32_t place, struct err
         .version = "test",
         .feature_level =
             group->options.feature_level != 0 ? group->options.feature_level : FEATURE_LEVEL_NEWEST,
-        .callbacks = {node, on_applied, on_leadership, on_report, NULL, NULL, NULL, on_restored,
-                      on_failed, NULL},
+        .callbacks = {.context = node,
+                      .on_applied = on_applied,
+                      .on_leadership = on_leadership,
+                      .on_report = on_report,
+                      .on_restored = on_restored,
+                      .on_failed = on_failed},
     };
     fill_peers(group, options.peers);
     node->leads = node->failed = false;

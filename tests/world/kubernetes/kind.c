@@ -79,7 +79,7 @@ static void kind_complete_namespace(json_t *object) {
 
 const struct cluster_kind cluster_kinds[CLUSTER_KIND_COUNT] = {
     [CLUSTER_NAMESPACE] = {"", "v1", "namespaces", "Namespace", "ns", kind_complete_namespace,
-                           CLUSTER_NAMESPACE},
+                           CLUSTER_NAMESPACE, .is_namespaced = false},
     [CLUSTER_DEPLOYMENT] = {"apps", "v1", "deployments", "Deployment", "deploy",
                             kind_complete_deployment, CLUSTER_DEPLOYMENT, .is_namespaced = true,
                             .has_replicas = true, .generation_has_annotations = true},
