@@ -99,17 +99,61 @@ def test_the_compiler_is_gcc_16_where_there_is_one(tree, tmp_path, versions, nam
     assert (done.returncode, done.stdout.removeprefix(f"{tmp_path}/")) == (0, f"{chosen}\n")
 
 
-def test_a_build_is_kept_when_sudo_drops_its_compiler(tree, tmp_path):
+@pytest.fixture
+def configure(tree, tmp_path):
+    """Runs the script `configure`, and returns the compilers with which meson has set up a build folder so far."""
     for script in ("install", "raft"):
         write(tree / "deploy/bootstrap" / script, "#!/bin/sh\n", 0o755)
-    write(tmp_path / "own/gcc", "#!/bin/sh\necho 16\n", 0o755)
+    for name in ("own/gcc", "other/gcc"):
+        write(tmp_path / name, "#!/bin/sh\necho 16\n", 0o755)
     write(tmp_path / "bin/meson", f'#!/bin/sh\nmkdir "$2"; touch "$2/build.ninja"; echo "$CC" >>{tmp_path}/used\n',
           0o755)
-    plain = f"{tmp_path}/bin:/usr/bin"
-    for path, named in ((f"{tmp_path}/own:{plain}", ""), (plain, ""), (plain, "/other/gcc")):
-        done = run(tree / "deploy/bootstrap/configure", "release", PATH=path, CC=named)
+
+    def configure(kind, path="", named=""):
+        done = run(tree / "deploy/bootstrap/configure", kind, PATH=f"{path}{tmp_path}/bin:/usr/bin", CC=named)
         assert done.returncode == 0, done
-    assert (tmp_path / "used").read_text().split() == [f"{tmp_path}/own/gcc", "/other/gcc"]
+        return (tmp_path / "used").read_text().replace(f"{tmp_path}/", "").split()
+
+    return configure
+
+
+def test_a_build_is_kept_when_sudo_drops_its_compiler(configure, tmp_path):
+    configure("release", path=f"{tmp_path}/own:")
+    assert configure("release") == ["own/gcc"]
+    assert configure("release", named=tmp_path / "other/gcc") == ["own/gcc", "other/gcc"]
+
+
+def test_the_compiler_that_was_named_last_is_kept(configure, tmp_path):
+    """The third run has nothing to set up, but its compiler counts for `sudo make install`."""
+    configure("release", named=tmp_path / "own/gcc")
+    configure("debug", named=tmp_path / "other/gcc")
+    configure("release", named=tmp_path / "own/gcc")
+    assert configure("release") == ["own/gcc", "other/gcc"]
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="only root installs packages")
+@pytest.mark.parametrize("package, words", [("clang-22", "add the archive bookworm-security"),
+                                            ("meson", "apt could not install them")])
+def test_a_package_that_apt_lacks_is_explained(tree, tmp_path, package, words):
+    script = tree / "deploy/bootstrap/install"
+    text, count = re.subn(r"^readonly POLICY=.*", f"readonly POLICY={tmp_path}/policy", script.read_text(), flags=re.M)
+    assert count == 1, "the test must leave the machine's own policy-rc.d alone"
+    script.write_text(text)
+    write(tmp_path / "bin/dpkg-query", "#!/bin/sh\n", 0o755)
+    write(tmp_path / "bin/apt-get", f"#!/bin/sh\necho 'E: Unable to locate package {package}'; exit 100\n", 0o755)
+    done = run(script, "build", PATH=f"{tmp_path}/bin:/usr/bin", CC="")
+    assert done.returncode == 1 and words in done.stdout, done
+
+
+def test_a_libraft_of_an_older_recipe_is_built_again(tree, without_apt):
+    script = tree / "deploy/bootstrap/raft"
+    recipe = int(re.search(r"^readonly RECIPE=(\d+)", script.read_text(), re.M)[1])
+    write(tree / "build/deps/lib/libraft.a")
+    write(tree / f"build/deps/lib/recipe-{recipe - 1}")
+    done = run(script, PATH=without_apt)
+    assert done.returncode == 1 and "RAFT_SOURCE=" in done.stdout, done
+    write(tree / f"build/deps/lib/recipe-{recipe}")
+    assert run(script, PATH=without_apt).returncode == 0
 
 
 def test_meson_refuses_an_old_compiler(tree):
