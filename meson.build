@@ -113,7 +113,8 @@ if lacking.length() == 0 and get_option('raft_source') != ''
     check: true,
   )
 endif
-if get_option('raft_source') == '' and not import('fs').exists('build/deps/lib/libraft.a')
+# deploy/bootstrap/raft writes this file last. Its number is that script's RECIPE.
+if get_option('raft_source') == '' and not import('fs').exists('build/deps/lib/recipe-2')
   lacking += 'libraft is not built: add -Draft_source=FOLDER, with the source of libraft 0.22.1'
 endif
 

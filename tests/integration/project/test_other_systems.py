@@ -76,6 +76,7 @@ def test_meson_names_everything_that_lacks(tree, tmp_path):
                  "mongoc2": "2.0.0", "bson2": "2.0.0"}
     for name, version in libraries.items():
         write(tmp_path / f"pc/{name}.pc", f"Name: {name}\nDescription:\nVersion: {version}\n")
+    write(tree / "build/deps/lib/libraft.a")  # of 0.6.0, which had another recipe
     write(tmp_path / "include/features.h",
           "#include_next <features.h>\n#undef __GLIBC_MINOR__\n#define __GLIBC_MINOR__ 34\n")
     done = run("meson", "setup", tree / "build/mine", tree, PKG_CONFIG_LIBDIR=tmp_path / "pc", PKG_CONFIG_PATH="",
@@ -97,6 +98,13 @@ def test_the_compiler_is_gcc_16_where_there_is_one(tree, tmp_path, versions, nam
     done = run("/bin/bash", "-c", '. "$0" && compiler_choose', tree / "deploy/bootstrap/compiler",
                PATH=tmp_path, CC=named)
     assert (done.returncode, done.stdout.removeprefix(f"{tmp_path}/")) == (0, f"{chosen}\n")
+
+
+def test_a_compiler_may_be_in_a_folder_with_a_blank(tree, tmp_path):
+    write(tmp_path / "my tools/gcc", "#!/bin/sh\necho 16\n", 0o755)
+    done = run("/bin/bash", "-c", '. "$0" && $(compiler_choose) -dumpversion', tree / "deploy/bootstrap/compiler",
+               PATH=f"{tmp_path}/my tools:/usr/bin", CC="")
+    assert (done.returncode, done.stdout) == (0, "16\n")
 
 
 @pytest.fixture
