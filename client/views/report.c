@@ -365,9 +365,18 @@ static void say_length(const struct page *page, const json_t *outage) {
     }
 }
 
+/* Only a failover of watched databases has this key, whether it is true or false. */
+static bool has_watched_loss(const json_t *move) {
+    return !field_is_null(move, "lost_assumes_death");
+}
+
 static void say_loss(const struct page *page, const json_t *move) {
-    if (field_is_null(move, "case")) {
-        say(page, "The move promoted no database.");
+    if (has_watched_loss(move)) {
+        say(page, "The move may have lost acknowledged writes: %s.%s", field_text(move, "lost"),
+            field_true(move, "lost_assumes_death") ? " " LOSS_IF_ONLY_CUT_OFF : "");
+    } else if (field_is_null(move, "case")) {
+        say(page, "Noctua knows of no write that the move lost. It sees only the databases that "
+                  "the spec names.");
     } else if (field_is(move, "case", "forced")) {
         say(page,
             "The surviving database servers were forced to go on alone. Lost writes, as estimated "
@@ -383,7 +392,8 @@ static void say_objectives(const struct page *page, const json_t *document) {
     const json_t *outage = json_object_get(document, "outage");
     const json_t *move = json_object_get(document, "move");
     bool has_rto = json_is_object(outage) && !field_is_null(document, "rto_ms");
-    bool has_rpo = !field_is_null(move, "case") && !field_is_null(document, "rpo_ms");
+    bool has_database = !field_is_null(move, "case") || has_watched_loss(move);
+    bool has_rpo = has_database && !field_is_null(document, "rpo_ms");
     if (has_rto) {
         bool is_over = field_u64(outage, "lasted_ms") + field_u64(outage, "ttl_ms") >
                        field_u64(document, "rto_ms");

@@ -401,12 +401,10 @@ static void print_rows_of_moves(const json_t *moves, FILE *out) {
     }
 }
 
-/* No node can tell a dead primary from one that only users still reach. */
 static void print_assumption_of_loss(const json_t *moves, FILE *out) {
     for (size_t i = 0; i < json_array_size(moves); i++) {
         if (json_is_true(json_object_get(json_array_get(moves, i), "lost_assumes_death"))) {
-            prose_print(out, "If the old primary was only cut off from the nodes, the writes that "
-                             "it took until its lease ended or its users left are lost too.");
+            prose_print(out, LOSS_IF_ONLY_CUT_OFF);
             return;
         }
     }

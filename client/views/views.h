@@ -66,6 +66,11 @@ void view_revisions(const json_t *document, FILE *out);
 
 /* Parts that several views print. */
 
+/* No node can tell a dead primary from one that only users still reach. */
+#define LOSS_IF_ONLY_CUT_OFF                                                                       \
+    "If the old primary was only cut off from the nodes, the writes that it took until its lease " \
+    "ended or its users left are lost too."
+
 /* The text document[key] as a line of its own, unless it is empty. */
 void view_line(const json_t *document, const char *key, FILE *out);
 /* The texts of an array, one on each line. `head` stands before the first; the others are indented.

@@ -54,7 +54,8 @@ TEST(test_the_first_page_tells_the_story_and_the_appendix_has_the_rest) {
         "Users were served again at 2026-11-23 03:17:00, after 10m00s.\n\n"
         "DNS caches may have sent some users to the old address for 60s more, which makes 11m00s "
         "in all.\n\n"
-        "The move promoted no database.\n\n"
+        "Noctua knows of no write that the move lost. It sees only the databases that the spec "
+        "names.\n\n"
         "## Objectives\n\n"
         "The RTO (the longest outage allowed, with DNS caches) is 5m00s, and it was missed.\n\n"
         "## What held the move\n\n"
@@ -100,6 +101,29 @@ TEST(test_only_an_end_that_the_leader_calls_unverified_is_marked) {
     json_object_set_new(outage, "ending", json_string("lasts"));
     expect_words(document, view_post_mortem, "it was met", false);
     expect_words(document, view_post_mortem, "Noctua has not seen users served again.", true);
+    json_decref(document);
+}
+
+TEST(test_the_loss_of_a_watched_database_is_told_and_judged) {
+    json_t *document = json_of(held_move);
+    json_t *move = json_object_get(document, "move");
+    json_object_set_new(document, "rpo_ms", json_integer(5000));
+    json_object_set_new(move, "lost", json_string("up to 9.7s"));
+    json_object_set_new(move, "lost_ms", json_integer(9700));
+    json_object_set_new(move, "lost_assumes_death", json_true());
+    expect_words(document, view_post_mortem, "may have lost acknowledged writes: up to 9.7s.",
+                 true);
+    expect_words(document, view_post_mortem, "only cut off from the nodes", true);
+    expect_words(document, view_post_mortem, "may be lost) is 5.0s, and it was missed.", true);
+
+    json_object_set_new(move, "case", json_string("election"));
+    json_object_set_new(move, "lost", json_string("an unknown amount; MongoDB: 0"));
+    json_object_set_new(move, "lost_ms", json_null());
+    json_object_set_new(move, "lost_assumes_death", json_false());
+    expect_words(document, view_post_mortem, "writes: an unknown amount; MongoDB: 0.", true);
+    expect_words(document, view_post_mortem, "No write was lost", false);
+    expect_words(document, view_post_mortem, "only cut off from the nodes", false);
+    expect_words(document, view_post_mortem, "Whether this move kept to it is not known.", true);
     json_decref(document);
 }
 
