@@ -15,6 +15,7 @@
 #include "explain/databases.h"
 #include "explain/group.h"
 #include "explain/ready.h"
+#include "explain/strayed.h"
 #include "explain/target_advice.h"
 #include "explain/dns.h"
 #include "explain/words.h"
@@ -113,6 +114,9 @@ bool concern_records_elsewhere(const struct facts *facts, uint32_t service,
     }
     concern_advise_on_target(facts, service, &target, concern);
     say_why_not_repaired(facts->state, service, &target, concern);
+    /* An open page that has advised a repair is sent again when the repair becomes harmful. */
+    struct strayed strayed;
+    concern->news = strayed_find(facts, service, &strayed);
     return true;
 }
 

@@ -16,6 +16,7 @@
 #include "explain/operation.h"
 #include "explain/replica_set.h"
 #include "explain/set_choices.h"
+#include "explain/strayed.h"
 #include "explain/waiting_steps.h"
 #include "explain/words.h"
 #include "sections.h"
@@ -369,6 +370,12 @@ json_t *story_choices(const struct story *story) {
             choices_of_half_moved(story, choices);
         }
         return choices;
+    }
+    struct strayed strayed;
+    if (wants_move && strayed_find(story->facts, story->service, &strayed) &&
+        strayed.adoption[0] != '\0') {
+        document_offer(choices, "if somebody has moved the service by hand, with its data",
+                       strayed.adoption);
     }
     if (s->suspect.open) {
         choices_of_window(story, choices);

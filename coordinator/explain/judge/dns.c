@@ -10,6 +10,7 @@
 #include "core/capacity.h"
 #include "explain/group.h"
 #include "explain/preview.h"
+#include "explain/strayed.h"
 #include "explain/words.h"
 
 struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service) {
@@ -175,6 +176,15 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
                                         "record and no primary. Afterwards: %s",
                                         region_name(facts->state, preview->to), spec->name,
                                         ADVICE(status, spec->name)));
+    }
+    struct strayed strayed;
+    if (preview->kind == EXECUTION_REPAIR && strayed_find(facts, preview->service, &strayed)) {
+        document_append(warnings,
+                        document_format("This repair takes the users from %s to %s, but %s. Your "
+                                        "other choices: %s",
+                                        region_name(facts->state, strayed.region),
+                                        region_name(facts->state, preview->to), strayed.why,
+                                        ADVICE(explain, spec->name)));
     }
     if (!execution_kind_moves(preview->kind)) {
         return;

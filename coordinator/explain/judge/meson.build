@@ -28,6 +28,7 @@ explain_judge_sources = files(
   'set_choices.c',
   'set_forced.c',
   'set_writes.c',
+  'strayed.c',
   'target_advice.c',
   'tries.c',
   'users.c',

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "explain/concern.h"
 #include "explain/preview.h"
+#include "explain/strayed.h"
 #include "explain/words.h"
 #include "explain/ending.h"
 #include "explain/open_facts.h"
@@ -20,36 +21,64 @@ bool concern_move_would_pass(const struct facts *facts, uint32_t service, enum e
     return preview_move(facts, service, kind, to, 0, &move) == CORE_OK && move.failing == 0;
 }
 
+bool concern_find_gates_to_skip(const struct facts *facts, uint32_t service,
+                                enum execution_kind kind, uint32_t to,
+                                char skips[CONCERN_TEXT_SIZE]) {
+    struct move_preview move;
+    if (preview_move(facts, service, kind, to, 0, &move) != CORE_OK) {
+        return false;
+    }
+    uint32_t skip = move.failing;
+    if (skip != 0 && (preview_move(facts, service, kind, to, skip, &move) != CORE_OK ||
+                      move.failing != 0 || (skip & GATE_BIT(GATE_IN_PROGRESS)) != 0)) {
+        return false;
+    }
+    (void)document_gate_list(skip, skips, CONCERN_TEXT_SIZE);
+    return true;
+}
+
 /* Appends to `command` the noctuactl command for an adoption or a repair, as `kind` selects. If
  * gates would refuse that operation, the command includes --skip for them. If it would be refused
  * even with --skip, the function appends nothing and returns false. */
 static bool append_advised_command(const struct facts *facts, uint32_t service,
                                    enum execution_kind kind, char command[CONCERN_TEXT_SIZE]) {
     const struct service *s = &facts->state->services[service];
-    struct move_preview move;
     char skips[CONCERN_TEXT_SIZE];
-    if (preview_move(facts, service, kind, s->active, 0, &move) != CORE_OK) {
+    if (!concern_find_gates_to_skip(facts, service, kind, s->active, skips)) {
         return false;
     }
-    uint32_t skip = move.failing;
-    if (skip != 0 && (preview_move(facts, service, kind, s->active, skip, &move) != CORE_OK ||
-                      move.failing != 0 || (skip & GATE_BIT(GATE_IN_PROGRESS)) != 0)) {
-        return false;
-    }
-    const char *row = kind == EXECUTION_ADOPT ? (skip == 0 ? advice_adopt : advice_adopt_held)
-                                              : (skip == 0 ? advice_repair : advice_repair_held);
+    bool is_held = skips[0] != '\0';
+    const char *row = kind == EXECUTION_ADOPT ? (is_held ? advice_adopt_held : advice_adopt)
+                                              : (is_held ? advice_repair_held : advice_repair);
     concern_say(command, "%s%s", command[0] == '\0' ? "" : ", then ",
-                ADVICE_ROW(row, s->name, document_gate_list(skip, skips, sizeof skips)));
+                ADVICE_ROW(row, s->name, skips));
     return true;
+}
+
+static void advise_against_repair(const struct facts *facts, uint32_t service,
+                                  const struct strayed *strayed, struct concern *concern) {
+    concern_say(concern->text, ". Don't repair the records, because %s", strayed->why);
+    if (strayed->adoption[0] == '\0') {
+        concern_advise(concern, ADVICE(explain, facts->state->services[service].name));
+        return;
+    }
+    concern_say(concern->text, ". If somebody has moved the service to %s by hand, with its data",
+                region_name(facts->state, strayed->region));
+    concern_advise(concern, strayed->adoption);
 }
 
 /* Suggests an adoption, a repair, or an adoption followed by a repair, as the concern's command.
  * The flags `adopts` and `repairs` say which of the two are needed. An adoption restores a lost
  * fence, and a repair corrects the DNS records. If a needed operation would be refused, the
  * function suggests `noctuactl explain` instead. It also does so if the repair would finish a move
- * that a person has cancelled. */
+ * that a person has cancelled. Users who have strayed get no repair. */
 static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, bool adopts,
                                    bool repairs, struct concern *concern) {
+    struct strayed strayed;
+    if (repairs && strayed_find(facts, service, &strayed)) {
+        advise_against_repair(facts, service, &strayed, concern);
+        return;
+    }
     if ((repairs && ending_suggests_return(facts->state, service)) ||
         (adopts && !append_advised_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
         (repairs && !append_advised_command(facts, service, EXECUTION_REPAIR, concern->command))) {

@@ -11,6 +11,7 @@
 #include "explain/group.h"
 #include "explain/outage.h"
 #include "explain/served.h"
+#include "explain/strayed.h"
 
 /* Noctua's own test write may fail while the application's writes don't, because it has another
  * login and needs a majority. */
@@ -93,7 +94,8 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
     bool is_down = outage_looks_down(facts, service, region);
     bool url_works = outage_url_works(&s->outage) || s->ruling.url_works;
     if (is_down && !url_works && !s->ruling.url_outlives_database) {
-        return USERS_SEEM_UNSERVED;
+        struct strayed strayed;
+        return strayed_find(facts, service, &strayed) ? USERS_MAY_FAIL : USERS_SEEM_UNSERVED;
     }
     if (lacks_lease(facts, service, region)) {
         return has_lost_primary(s, region) ? USERS_CANNOT_WRITE : USERS_LACK_LEASE;

@@ -127,6 +127,21 @@ def test_somebody_points_it_to_the_other_region(group, world, receiver):
 
 
 @pytest.mark.slow
+def test_a_team_fails_over_by_hand_while_noctua_observes(paged_group, world, receiver):
+    """Whoever types the page's command must not send the users back to the dead region."""
+    group = serve(paged_group, mode="observe")
+    world.region(HOME, "refuse")
+    noctua.wait_until(lambda: f"{HOME} is down" in group.ctl("status").stdout, 30, "home is down")
+    set_record(world, noctua.ADDRESSES[OTHER])
+    text = wait_for_page(receiver, "records_elsewhere")
+    heal(group, text)
+    assert world.dig() == [noctua.ADDRESSES[OTHER]]
+    assert "Users may be affected" in text
+    group.wait_for_active(OTHER)
+    wait_for_peace(receiver)
+
+
+@pytest.mark.slow
 def test_a_move_cancelled_behind_its_switch(group, world, receiver):
     refused = world.fault(kind="error", operation="change", code="AccessDenied", count=0)
     leave(group, world)

@@ -27,6 +27,7 @@ foreach name : [
   'heir',
   'history',
   'lost',
+  'moved_by_hand',
   'node_file',
   'outage',
   'promises',

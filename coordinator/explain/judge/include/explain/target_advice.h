@@ -28,4 +28,10 @@ bool concern_find_zone_pointing_elsewhere(const struct facts *facts, uint32_t se
 bool concern_move_would_pass(const struct facts *facts, uint32_t service, enum execution_kind kind,
                              uint32_t to);
 
+/* Whether a person's operation for region `to` would be accepted now, with --skip if necessary. If
+ * so, `skips` gets the words of the gates to skip, or "". */
+bool concern_find_gates_to_skip(const struct facts *facts, uint32_t service,
+                                enum execution_kind kind, uint32_t to,
+                                char skips[CONCERN_TEXT_SIZE]);
+
 #endif

@@ -1,0 +1,23 @@
+/* Users have *strayed* if the DNS records send them to a region that isn't active, but may well
+ * serve them. That is usual in mode `observe` and after the emergency script, because people then
+ * move a service by hand. A repair of the records would harm these users. */
+#ifndef EXPLAIN_STRAYED_H
+#define EXPLAIN_STRAYED_H
+
+#include "explain/concern.h"
+#include "explain/facts.h"
+
+struct strayed {
+    uint32_t region;             /* where the records point; it doesn't look down */
+    char why[CONCERN_TEXT_SIZE]; /* what speaks against the active region: "us-east-1 looks down" */
+    /* The adoption that makes `region` the active one. It is "" if the service's data seems to be
+     * elsewhere, or if the adoption would be refused. */
+    char adoption[CONCERN_TEXT_SIZE];
+};
+
+/* Returns true if the records point to a region that doesn't look down, while the active region
+ * looks down or has lost the primaries of its watched databases to that region. Only the leader
+ * reads the records, so a follower returns false. */
+bool strayed_find(const struct facts *facts, uint32_t service, struct strayed *ret);
+
+#endif

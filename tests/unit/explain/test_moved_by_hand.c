@@ -1,0 +1,138 @@
+/* The DNS records point to a region that isn't active. Nobody may be told to repair them if the
+ * repair would take the users away from the region that serves them. */
+#include <string.h>
+
+#include "test.h"
+#include "base/text.h"
+#include "explain/concerns.h"
+#include "explain/users.h"
+#include "move_scene.h"
+
+#define REPAIR "noctuactl repair nocturnal"
+#define ADOPT "noctuactl adopt nocturnal --to us-west-2"
+#define EXPLAIN "noctuactl explain nocturnal"
+
+static const enum opinion_value only_east_down[REGION_MAX] = {OPINION_DOWN, OPINION_UP};
+static const enum opinion_value none_up[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN};
+static const struct database_reading primary = {.role = DATABASE_PRIMARY, .has_lag = true};
+static const struct database_reading standby = {.role = DATABASE_STANDBY, .has_lag = true};
+static const struct database_reading silent = {.role = DATABASE_UNKNOWN, .obstacle = "timeout"};
+
+static struct facts facts;
+
+static void read_zone(const void *region, const char *service, const char *zone,
+                      struct target_facts *ret) {
+    (void)service, (void)zone;
+    *ret = (struct target_facts){.result = TARGET_ELSEWHERE,
+                                 .words = "the records have changed",
+                                 .remedy = TARGET_REMEDY_REPAIR,
+                                 .points_to = region};
+}
+
+static void point_records_to(const char *region) {
+    scene_facts(&group, LEADER_PLACE, &facts);
+    facts.target = read_zone;
+    facts.readings_context = region;
+}
+
+static void observe(const enum opinion_value seen[REGION_MAX]) {
+    set_mode(MODE_OBSERVE);
+    pass(seen, 20);
+    point_records_to("us-west-2");
+}
+
+static void watch_database(struct database_reading east, struct database_reading west) {
+    struct spec_service *spec = &group.state->spec.services[0];
+    spec->databases[0] = (struct spec_database){"ledger", "ledger.sh", 5000, 4000, 10000, 30000};
+    spec->database_count = 1;
+    group.database[EAST] = east;
+    group.database[WEST] = west;
+}
+
+static void copy_concern(void *context, const struct concern *concern) {
+    *(struct concern *)context = *concern;
+}
+
+static void expect_page(const char *text, const char *command) {
+    static struct concern page;
+    page = (struct concern){0};
+    concerns_of_alarms(&facts, ALARM_BIT(ALARM_RECORDS_ELSEWHERE), copy_concern, &page);
+    assert_string_equal(page.command, command);
+    assert_string_equal(page.text, text);
+    assert_int_equal(page.news, !text_equal(command, REPAIR));
+}
+
+static void plan_repair(void) {
+    static struct move_preview preview;
+    assert_int_equal(preview_move(&facts, 0, EXECUTION_REPAIR, EAST, 0, &preview), CORE_OK);
+    assert_int_equal(preview.failing, 0);
+    keep(document_plan(&facts, &preview));
+}
+
+TEST(test_records_are_repaired_while_the_active_region_serves, SHOWN) {
+    observe(all_up);
+    expect_page("the records have changed", REPAIR);
+    plan_repair();
+    assert_int_equal(json_array_size(at("warnings")), 0);
+}
+
+TEST(test_a_failover_by_hand_is_adopted, SHOWN) {
+    observe(only_east_down);
+    expect_page(
+        "the records have changed. Don't repair the records, because us-east-1 looks down. If "
+        "somebody has moved the service to us-west-2 by hand, with its data",
+        ADOPT);
+    assert_int_equal(users_judge(&facts, 0, 0), USERS_MAY_FAIL);
+    keep(document_explain(&facts, 0, NULL));
+    assert_non_null(strstr(json_string_value(at("choices.0")), ADOPT));
+    plan_repair();
+    expect_text("warnings.0", "This repair takes the users from us-west-2 to us-east-1, but "
+                              "us-east-1 looks down. Your other choices: " EXPLAIN);
+}
+
+TEST(test_a_drill_by_hand_is_adopted_if_the_database_shows_it, SHOWN) {
+    watch_database(standby, primary);
+    observe(all_up);
+    expect_page(
+        "the records have changed. Don't repair the records, because the database's primary is in "
+        "us-west-2. If somebody has moved the service to us-west-2 by hand, with its data",
+        ADOPT);
+}
+
+TEST(test_records_that_left_without_the_database_are_repaired, SHOWN) {
+    watch_database(primary, standby);
+    observe(all_up);
+    expect_page("the records have changed", REPAIR);
+}
+
+TEST(test_a_region_whose_database_is_a_standby_is_not_adopted, SHOWN) {
+    watch_database(silent, standby);
+    observe(only_east_down);
+    expect_page("the records have changed. Don't repair the records, because us-east-1 looks down",
+                EXPLAIN);
+}
+
+/* The records were left behind by Noctua's own move, so the data is in the active region. */
+TEST(test_the_origin_of_an_unfinished_move_is_not_adopted, SHOWN) {
+    observe(only_east_down);
+    group_service(&group)->execution.steps[0] =
+        (struct step){.kind = STEP_DNS, .phase = STEP_RELEASED};
+    group_service(&group)->execution.step_count = 1;
+    expect_page("the records have changed. Don't repair the records, because us-east-1 looks down",
+                EXPLAIN);
+}
+
+TEST(test_a_dead_region_is_not_adopted, SHOWN) {
+    observe(none_up);
+    expect_page("the records have changed", REPAIR);
+    assert_int_equal(users_judge(&facts, 0, 0), USERS_SEEM_UNSERVED);
+}
+
+TEST(test_only_a_region_of_the_service_is_adopted, SHOWN) {
+    const char *const others[] = {"another region", group.state->spec.regions[EU].name};
+    observe(only_east_down);
+    for (size_t i = 0; i < ARRAY_LENGTH(others); i++) {
+        point_records_to(others[i]);
+        expect_page("the records have changed", REPAIR);
+    }
+}
