@@ -49,7 +49,8 @@ class Cluster:
         libraries = set(re.findall(r"(/\S+) \(0x", self.shell(f"ldd {' '.join(map(str, programs))}", check=False)))
         layer = io.BytesIO()
         with tarfile.open(fileobj=layer, mode="w", dereference=True) as files:
-            for path in sorted(libraries):
+            # Without its cache, the loader wouldn't find the libraries of a GCC that is installed beside Debian's.
+            for path in [*sorted(libraries), "/etc/ld.so.cache"]:
                 files.add(path)
             for path in programs:
                 files.add(path, f"usr/bin/{Path(path).name}")
