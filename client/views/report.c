@@ -374,6 +374,9 @@ static void say_loss(const struct page *page, const json_t *move) {
     if (has_watched_loss(move)) {
         say(page, "The move may have lost acknowledged writes: %s.%s", field_text(move, "lost"),
             field_true(move, "lost_assumes_death") ? " " LOSS_IF_ONLY_CUT_OFF : "");
+    } else if (field_is(move, "kind", "adopt")) {
+        say(page, "An adoption moves nothing. If somebody had moved the service by hand, Noctua "
+                  "doesn't know which writes were lost, and users may have been served earlier.");
     } else if (field_is_null(move, "case")) {
         say(page, "Noctua knows of no write that the move lost. It sees only the databases that "
                   "the spec names.");
@@ -407,9 +410,12 @@ static void say_objectives(const struct page *page, const json_t *document) {
     }
     if (has_rpo) {
         bool is_over = field_u64(move, "lost_ms") > field_u64(document, "rpo_ms");
+        /* Of a watched database, Noctua knows only the most that can have been lost. */
+        const char *verdict =
+            has_watched_loss(move) ? ", and it may have been missed" : ", and it was missed";
         say(page, "The RPO (the longest span of writes that may be lost) is %s%s.",
             DURATION_TEXT(document, "rpo_ms"),
-            is_over                          ? ", and it was missed"
+            is_over                          ? verdict
             : field_is_null(move, "lost_ms") ? ". Whether this move kept to it is not known"
                                              : ", and it was met");
     }

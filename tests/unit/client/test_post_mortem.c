@@ -114,7 +114,8 @@ TEST(test_the_loss_of_a_watched_database_is_told_and_judged) {
     expect_words(document, view_post_mortem, "may have lost acknowledged writes: up to 9.7s.",
                  true);
     expect_words(document, view_post_mortem, "only cut off from the nodes", true);
-    expect_words(document, view_post_mortem, "may be lost) is 5.0s, and it was missed.", true);
+    expect_words(document, view_post_mortem, "may be lost) is 5.0s, and it may have been missed.",
+                 true);
 
     json_object_set_new(move, "case", json_string("election"));
     json_object_set_new(move, "lost", json_string("an unknown amount; MongoDB: 0"));
@@ -124,6 +125,14 @@ TEST(test_the_loss_of_a_watched_database_is_told_and_judged) {
     expect_words(document, view_post_mortem, "No write was lost", false);
     expect_words(document, view_post_mortem, "only cut off from the nodes", false);
     expect_words(document, view_post_mortem, "Whether this move kept to it is not known.", true);
+    json_decref(document);
+}
+
+TEST(test_an_adoption_does_not_vouch_for_a_move_by_hand) {
+    json_t *document = json_of(held_move);
+    json_object_set_new(json_object_get(document, "move"), "kind", json_string("adopt"));
+    expect_words(document, view_post_mortem, "doesn't know which writes were lost", true);
+    expect_words(document, view_post_mortem, "knows of no write", false);
     json_decref(document);
 }
 
