@@ -4,6 +4,7 @@
 
 #include "core/move.h"
 #include "explain/decision.h"
+#include "explain/strayed.h"
 #include "explain/target_advice.h"
 #include "rows.h"
 
@@ -47,6 +48,18 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
     const char *there = region_name(facts->state, wanted);
     concern_say(concern->text, "%s has a second primary in %s. ", spec->name,
                 region_name(facts->state, (uint32_t)__builtin_ctz(others)));
+    struct strayed strayed;
+    bool has_users_at_other =
+        strayed_find(facts, service, &strayed) && (others & region_bit(strayed.region)) != 0;
+    if (has_users_at_other && !has_way_back) {
+        concern_say(concern->text,
+                    "DNS sends the users to %s, so check which side has the newest data before you "
+                    "stop either",
+                    region_name(facts->state, strayed.region));
+        strayed_advise(facts, service, &strayed, concern);
+        concern->news = UINT64_C(2) * REGION_MAX; /* above every value of the other advice */
+        return;
+    }
     if (has_way_back && wanted == s->execution.to) {
         /* Each order follows its condition: nobody can go back to a primary that was stopped. */
         concern_say(concern->text,

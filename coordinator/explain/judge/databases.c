@@ -8,6 +8,7 @@
 #include "core/move.h"
 #include "core/pending.h"
 #include "explain/group.h"
+#include "explain/strayed.h"
 
 #define WAY_BACK_RUNBOOK "region-is-back"
 #define AWS_PROMOTION_USUAL_MS 300000
@@ -91,8 +92,10 @@ bool databases_advise_way_back(const struct facts *facts, uint32_t service,
                                char command[CONCERN_TEXT_SIZE]) {
     const struct spec_service *spec = &facts->state->spec.services[service];
     const struct service *s = &facts->state->services[service];
+    struct strayed strayed; /* the runbook would stop the primary to which these users write */
     if (execution_is_moving(&s->execution) || s->half_moved ||
-        spec_find_runbook(spec, WAY_BACK_RUNBOOK) == NONE_INDEX) {
+        spec_find_runbook(spec, WAY_BACK_RUNBOOK) == NONE_INDEX ||
+        strayed_find(facts, service, &strayed)) {
         return false;
     }
     for (uint32_t d = 0; d < spec->database_count; d++) {

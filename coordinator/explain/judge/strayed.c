@@ -10,16 +10,46 @@
 #include "explain/target_advice.h"
 #include "explain/words.h"
 
+/* Returns the region to which the records point instead of the active one, if that region may serve
+ * and doesn't look down. Otherwise returns NONE_INDEX. */
+static uint32_t find_other_region(const struct facts *facts, uint32_t service) {
+    const struct state *state = facts->state;
+    const struct service *s = &state->services[service];
+    struct target_facts zone;
+    if (!service_is_managed(s) || execution_is_moving(&s->execution) ||
+        !concern_find_zone_pointing_elsewhere(facts, service, &zone) ||
+        !target_points_elsewhere(&zone)) {
+        return NONE_INDEX;
+    }
+    uint32_t region = spec_find_region(&state->spec, zone.points_to);
+    bool can_serve = region != NONE_INDEX && spec_may_serve(&state->spec, service, region) &&
+                     !outage_looks_down(facts, service, region);
+    return can_serve ? region : NONE_INDEX;
+}
+
 /* This is also true of a service without a database. */
-static bool has_all_primaries(const struct facts *facts, uint32_t service, uint32_t region) {
-    struct service_databases databases;
-    facts_view_databases(facts, service, &databases);
-    for (uint32_t d = 0; d < databases.count; d++) {
-        if (databases.each[d].primaries != region_bit(region)) {
+static bool has_all_primaries(const struct service_databases *databases, uint32_t region) {
+    for (uint32_t d = 0; d < databases->count; d++) {
+        if ((databases->each[d].primaries & region_bit(region)) == 0) {
             return false;
         }
     }
     return true;
+}
+
+/* Whether the service has watched databases, and each says that it is a standby in the region. */
+static bool has_only_standbys(const struct service_databases *databases, uint32_t region) {
+    bool has_standby = false;
+    for (uint32_t d = 0; d < databases->count; d++) {
+        const struct service_database *database = &databases->each[d];
+        if (database->kind == DATABASE_KIND_WATCHED) {
+            if (database->regions[region].role != DATABASE_STANDBY) {
+                return false;
+            }
+            has_standby = true;
+        }
+    }
+    return has_standby;
 }
 
 /* Whether Noctua's own operation may have left the records where they point. The service's data
@@ -44,35 +74,72 @@ static void advise_adoption(const struct facts *facts, uint32_t service, struct 
     }
 }
 
+/* Whether the service's newest data may be in the region, which isn't the active one. */
+static bool may_have_newest_data(const struct service *s, const struct service_databases *databases,
+                                 uint32_t region) {
+    /* A failover can't demote the primary that it leaves, so that primary may have returned. */
+    bool may_be_old_primary = s->execution.kind == EXECUTION_FAILOVER &&
+                              s->execution.from == region &&
+                              !has_only_standbys(databases, s->active);
+    return has_all_primaries(databases, region) && !may_be_old_primary &&
+           !has_left_records_behind(s);
+}
+
 bool strayed_find(const struct facts *facts, uint32_t service, struct strayed *ret) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    struct target_facts zone;
-    if (!service_is_managed(s) || execution_is_moving(&s->execution) ||
-        !concern_find_zone_pointing_elsewhere(facts, service, &zone) ||
-        !target_points_elsewhere(&zone)) {
+    uint32_t region = find_other_region(facts, service);
+    if (region == NONE_INDEX) {
         return false;
     }
-    uint32_t region = spec_find_region(&state->spec, zone.points_to);
-    if (region == NONE_INDEX || !spec_may_serve(&state->spec, service, region) ||
-        outage_looks_down(facts, service, region)) {
-        return false;
-    }
+    struct service_databases databases;
+    facts_view_databases(facts, service, &databases);
     bool is_active_down = outage_looks_down(facts, service, s->active);
-    bool has_data = has_all_primaries(facts, service, region);
+    bool may_have_data = may_have_newest_data(s, &databases, region);
     /* A replica set may elect a primary elsewhere by itself, but a watched database doesn't. */
-    bool was_promoted = has_data && state->spec.services[service].database_count > 0;
-    if (!is_active_down && !was_promoted) {
+    bool may_be_promoted = may_have_data && state->spec.services[service].database_count > 0;
+    if (!is_active_down && !may_be_promoted) {
         return false;
     }
     *ret = (struct strayed){.region = region};
     if (is_active_down) {
         concern_say(ret->why, "%s looks down", region_name(state, s->active));
-    } else {
+    } else if (has_only_standbys(&databases, s->active)) {
         concern_say(ret->why, "the database's primary is in %s", region_name(state, region));
+    } else {
+        concern_say(ret->why, "the primary in %s may have the newest data",
+                    region_name(state, region));
     }
-    if (has_data && !has_left_records_behind(s)) {
+    if (may_have_data) {
         advise_adoption(facts, service, ret);
     }
     return true;
+}
+
+void strayed_advise(const struct facts *facts, uint32_t service, const struct strayed *strayed,
+                    struct concern *concern) {
+    if (strayed->adoption[0] == '\0') {
+        concern_advise(concern, ADVICE(explain, facts->state->services[service].name));
+        return;
+    }
+    concern_say(concern->text,
+                ". If somebody has moved the service to %s by hand, with its data, have an admin "
+                "accept that",
+                region_name(facts->state, strayed->region));
+    concern_advise(concern, strayed->adoption);
+}
+
+void strayed_say_doubt(const struct facts *facts, uint32_t service, char text[CONCERN_TEXT_SIZE]) {
+    uint32_t region = find_other_region(facts, service);
+    if (region == NONE_INDEX) {
+        return;
+    }
+    struct service_databases databases;
+    facts_view_databases(facts, service, &databases);
+    if (may_have_newest_data(&facts->state->services[service], &databases, region)) {
+        concern_say(text,
+                    ". If somebody has moved the service on purpose, have an admin run `adopt --to "
+                    "%s`. If not, repair the records",
+                    region_name(facts->state, region));
+    }
 }

@@ -55,18 +55,6 @@ static bool append_advised_command(const struct facts *facts, uint32_t service,
     return true;
 }
 
-static void advise_against_repair(const struct facts *facts, uint32_t service,
-                                  const struct strayed *strayed, struct concern *concern) {
-    concern_say(concern->text, ". Don't repair the records, because %s", strayed->why);
-    if (strayed->adoption[0] == '\0') {
-        concern_advise(concern, ADVICE(explain, facts->state->services[service].name));
-        return;
-    }
-    concern_say(concern->text, ". If somebody has moved the service to %s by hand, with its data",
-                region_name(facts->state, strayed->region));
-    concern_advise(concern, strayed->adoption);
-}
-
 /* Suggests an adoption, a repair, or an adoption followed by a repair, as the concern's command.
  * The flags `adopts` and `repairs` say which of the two are needed. An adoption restores a lost
  * fence, and a repair corrects the DNS records. If a needed operation would be refused, the
@@ -76,13 +64,17 @@ static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, 
                                    bool repairs, struct concern *concern) {
     struct strayed strayed;
     if (repairs && strayed_find(facts, service, &strayed)) {
-        advise_against_repair(facts, service, &strayed, concern);
+        concern_say(concern->text, ". A repair would send the users to %s, but %s",
+                    region_name(facts->state, facts->state->services[service].active), strayed.why);
+        strayed_advise(facts, service, &strayed, concern);
         return;
     }
     if ((repairs && ending_suggests_return(facts->state, service)) ||
         (adopts && !append_advised_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
         (repairs && !append_advised_command(facts, service, EXECUTION_REPAIR, concern->command))) {
         concern_advise(concern, ADVICE(explain, facts->state->services[service].name));
+    } else if (repairs) {
+        strayed_say_doubt(facts, service, concern->text);
     }
 }
 

@@ -5,12 +5,19 @@
 #include "test.h"
 #include "base/text.h"
 #include "explain/concerns.h"
+#include "explain/databases.h"
 #include "explain/users.h"
 #include "move_scene.h"
 
 #define REPAIR "noctuactl repair nocturnal"
 #define ADOPT "noctuactl adopt nocturnal --to us-west-2"
 #define EXPLAIN "noctuactl explain nocturnal"
+#define CHANGED "the records have changed"
+#define HARMFUL CHANGED ". A repair would send the users to us-east-1, but "
+#define IF_BY_HAND                                                                                 \
+    ". If somebody has moved the service to us-west-2 by hand, with its data, have an admin "      \
+    "accept that"
+#define MAY_BE_NEWEST "the primary in us-west-2 may have the newest data"
 
 static const enum opinion_value only_east_down[REGION_MAX] = {OPINION_DOWN, OPINION_UP};
 static const enum opinion_value none_up[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN};
@@ -24,7 +31,7 @@ static void read_zone(const void *region, const char *service, const char *zone,
                       struct target_facts *ret) {
     (void)service, (void)zone;
     *ret = (struct target_facts){.result = TARGET_ELSEWHERE,
-                                 .words = "the records have changed",
+                                 .words = CHANGED,
                                  .remedy = TARGET_REMEDY_REPAIR,
                                  .points_to = region};
 }
@@ -53,13 +60,23 @@ static void copy_concern(void *context, const struct concern *concern) {
     *(struct concern *)context = *concern;
 }
 
-static void expect_page(const char *text, const char *command) {
+static const struct concern *find_page(enum alarm alarm) {
     static struct concern page;
     page = (struct concern){0};
-    concerns_of_alarms(&facts, ALARM_BIT(ALARM_RECORDS_ELSEWHERE), copy_concern, &page);
-    assert_string_equal(page.command, command);
-    assert_string_equal(page.text, text);
-    assert_int_equal(page.news, !text_equal(command, REPAIR));
+    concerns_of_alarms(&facts, ALARM_BIT(alarm), copy_concern, &page);
+    return &page;
+}
+
+static void expect_page(const char *text, const char *command) {
+    const struct concern *page = find_page(ALARM_RECORDS_ELSEWHERE);
+    assert_string_equal(page->command, command);
+    assert_string_equal(page->text, text);
+    assert_int_equal(page->news, !text_equal(command, REPAIR));
+}
+
+static void let_last_move_be_failover_from_west(void) {
+    group_service(&group)->execution.kind = EXECUTION_FAILOVER;
+    group_service(&group)->execution.from = WEST;
 }
 
 static void plan_repair(void) {
@@ -69,19 +86,18 @@ static void plan_repair(void) {
     keep(document_plan(&facts, &preview));
 }
 
-TEST(test_records_are_repaired_while_the_active_region_serves, SHOWN) {
+TEST(test_both_choices_are_named_if_no_database_shows_where_the_data_is, SHOWN) {
     observe(all_up);
-    expect_page("the records have changed", REPAIR);
+    expect_page(CHANGED ". If somebody has moved the service on purpose, have an admin run `adopt "
+                        "--to us-west-2`. If not, repair the records",
+                REPAIR);
     plan_repair();
     assert_int_equal(json_array_size(at("warnings")), 0);
 }
 
 TEST(test_a_failover_by_hand_is_adopted, SHOWN) {
     observe(only_east_down);
-    expect_page(
-        "the records have changed. Don't repair the records, because us-east-1 looks down. If "
-        "somebody has moved the service to us-west-2 by hand, with its data",
-        ADOPT);
+    expect_page(HARMFUL "us-east-1 looks down" IF_BY_HAND, ADOPT);
     assert_int_equal(users_judge(&facts, 0, 0), USERS_MAY_FAIL);
     keep(document_explain(&facts, 0, NULL));
     assert_non_null(strstr(json_string_value(at("choices.0")), ADOPT));
@@ -93,38 +109,77 @@ TEST(test_a_failover_by_hand_is_adopted, SHOWN) {
 TEST(test_a_drill_by_hand_is_adopted_if_the_database_shows_it, SHOWN) {
     watch_database(standby, primary);
     observe(all_up);
-    expect_page(
-        "the records have changed. Don't repair the records, because the database's primary is in "
-        "us-west-2. If somebody has moved the service to us-west-2 by hand, with its data",
-        ADOPT);
+    expect_page(HARMFUL "the database's primary is in us-west-2" IF_BY_HAND, ADOPT);
+    let_last_move_be_failover_from_west();
+    expect_page(HARMFUL "the database's primary is in us-west-2" IF_BY_HAND, ADOPT);
+}
+
+/* Home has returned after a failover by hand, before anybody has adopted the other region. */
+TEST(test_nobody_is_told_to_stop_the_primary_that_has_the_users, SHOWN) {
+    struct spec_service *spec = &group.state->spec.services[0];
+    char command[CONCERN_TEXT_SIZE];
+    watch_database(primary, primary);
+    observe(all_up);
+    (void)TEXT_COPY(spec->runbooks[spec->runbook_count++].name, "region-is-back");
+    expect_page(HARMFUL MAY_BE_NEWEST IF_BY_HAND, ADOPT);
+    assert_false(databases_advise_way_back(&facts, 0, command));
+    const struct concern *page = find_page(ALARM_TWO_PRIMARIES);
+    assert_string_equal(
+        page->text, "ledger has a second primary in us-west-2. DNS sends the users to us-west-2, "
+                    "so check which side has the newest data before you stop either" IF_BY_HAND);
+    assert_string_equal(page->command, ADOPT);
+    uint64_t news = page->news;
+
+    point_records_to("");
+    assert_true(databases_advise_way_back(&facts, 0, command));
+    assert_true(find_page(ALARM_TWO_PRIMARIES)->news < news);
+}
+
+TEST(test_a_silent_database_does_not_count_as_a_standby, SHOWN) {
+    watch_database(silent, primary);
+    observe(all_up);
+    expect_page(HARMFUL MAY_BE_NEWEST IF_BY_HAND, ADOPT);
+}
+
+/* A tool has reset the records, and the old region has returned with its old primary. */
+TEST(test_the_primary_that_a_failover_has_left_is_not_adopted, SHOWN) {
+    const struct database_reading active[] = {primary, silent};
+    let_last_move_be_failover_from_west();
+    for (size_t i = 0; i < ARRAY_LENGTH(active); i++) {
+        watch_database(active[i], primary);
+        observe(all_up);
+        expect_page(CHANGED, REPAIR);
+    }
+    observe(only_east_down);
+    expect_page(HARMFUL "us-east-1 looks down", EXPLAIN);
 }
 
 TEST(test_records_that_left_without_the_database_are_repaired, SHOWN) {
     watch_database(primary, standby);
     observe(all_up);
-    expect_page("the records have changed", REPAIR);
+    expect_page(CHANGED, REPAIR);
 }
 
 TEST(test_a_region_whose_database_is_a_standby_is_not_adopted, SHOWN) {
     watch_database(silent, standby);
     observe(only_east_down);
-    expect_page("the records have changed. Don't repair the records, because us-east-1 looks down",
-                EXPLAIN);
+    expect_page(HARMFUL "us-east-1 looks down", EXPLAIN);
 }
 
 /* The records were left behind by Noctua's own move, so the data is in the active region. */
 TEST(test_the_origin_of_an_unfinished_move_is_not_adopted, SHOWN) {
-    observe(only_east_down);
     group_service(&group)->execution.steps[0] =
         (struct step){.kind = STEP_DNS, .phase = STEP_RELEASED};
     group_service(&group)->execution.step_count = 1;
-    expect_page("the records have changed. Don't repair the records, because us-east-1 looks down",
-                EXPLAIN);
+    observe(all_up);
+    expect_page(CHANGED, REPAIR);
+    observe(only_east_down);
+    expect_page(HARMFUL "us-east-1 looks down", EXPLAIN);
 }
 
 TEST(test_a_dead_region_is_not_adopted, SHOWN) {
     observe(none_up);
-    expect_page("the records have changed", REPAIR);
+    expect_page(CHANGED, REPAIR);
     assert_int_equal(users_judge(&facts, 0, 0), USERS_SEEM_UNSERVED);
 }
 
@@ -133,6 +188,6 @@ TEST(test_only_a_region_of_the_service_is_adopted, SHOWN) {
     observe(only_east_down);
     for (size_t i = 0; i < ARRAY_LENGTH(others); i++) {
         point_records_to(others[i]);
-        expect_page("the records have changed", REPAIR);
+        expect_page(CHANGED, REPAIR);
     }
 }

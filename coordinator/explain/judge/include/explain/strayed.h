@@ -1,6 +1,7 @@
 /* Users have *strayed* if the DNS records send them to a region that isn't active, but may well
  * serve them. That is usual in mode `observe` and after the emergency script, because people then
- * move a service by hand. A repair of the records would harm these users. */
+ * move a service by hand. A repair of the records would harm these users. Only the leader reads the
+ * records, so a follower finds nothing. */
 #ifndef EXPLAIN_STRAYED_H
 #define EXPLAIN_STRAYED_H
 
@@ -15,9 +16,18 @@ struct strayed {
     char adoption[CONCERN_TEXT_SIZE];
 };
 
-/* Returns true if the records point to a region that doesn't look down, while the active region
- * looks down or has lost the primaries of its watched databases to that region. Only the leader
- * reads the records, so a follower returns false. */
+/* Returns true if the records point to a region that doesn't look down, and either the active
+ * region looks down, or somebody may have promoted the watched databases where the records point.
+ */
 bool strayed_find(const struct facts *facts, uint32_t service, struct strayed *ret);
+
+/* Ends the concern's text with the condition for the adoption, and advises that adoption. If there
+ * is no adoption, advises `noctuactl explain`. */
+void strayed_advise(const struct facts *facts, uint32_t service, const struct strayed *strayed,
+                    struct concern *concern);
+
+/* For a concern that advises a repair. If nothing tells a mistaken change of the records from a
+ * move by hand, appends that the person has to choose. */
+void strayed_say_doubt(const struct facts *facts, uint32_t service, char text[CONCERN_TEXT_SIZE]);
 
 #endif
