@@ -127,16 +127,24 @@ def primary_by_hand(replica_set, number):
     their priorities could take the primary back before anybody has seen the change."""
     chosen = replica_set.members[number]
     others = [member for member in replica_set.members if member is not chosen]
+    patience_ends = time.monotonic() + 10
 
     def freeze(seconds):
         for member in others:
             with contextlib.suppress(pymongo.errors.PyMongoError):  # a primary can't be frozen
                 member.command("replSetFreeze", seconds)
 
+    def stop_writes():
+        """Under writes, a distant member may lose every election, because the voters have newer data."""
+        for member in others:
+            with contextlib.suppress(pymongo.errors.PyMongoError):  # only a primary can step down
+                member.command("replSetStepDown", 60)
+
     def holds():
         freeze(600)
         if chosen.command("replSetGetStatus")["myState"] != 1:
-            step_up_by_hand(chosen)
+            if not wins_election(chosen) and time.monotonic() > patience_ends:
+                stop_writes()
             return False
         return chosen.says_writable()
 

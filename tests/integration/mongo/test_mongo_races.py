@@ -85,7 +85,12 @@ def test_somebody_changes_the_config_meanwhile(moving, replica_set, writer):
     noctua.wait_until(lambda: meddler.done > 2, 60, "the config changes")
     epoch = moving.service()["epoch"]
     noctua.wait_until(lambda: begins_switchover(moving), 60, "the switchover begins")
+    # A real set is always busy with the meddler's change, so Noctua may never get its turn. It would then undo the
+    # switchover after 90 s, and its retries are up to 30 s apart.
+    time_limit = threading.Timer(30, meddler.end)
+    time_limit.start()
     execution = moving.wait_for_end(180, epoch=epoch + 1)
+    time_limit.cancel()
     meddler.end()
     if execution["result"] != "done":
         # Somebody else's change was in front: nothing of the step can land any more, and it says so.
