@@ -113,10 +113,12 @@ bool concern_records_elsewhere(const struct facts *facts, uint32_t service,
         return has_skipped_record(facts, service, concern);
     }
     concern_advise_on_target(facts, service, &target, concern);
-    say_why_not_repaired(facts->state, service, &target, concern);
-    /* An open page that has advised a repair is sent again when the repair becomes harmful. */
     struct strayed strayed;
-    concern->news = strayed_find(facts, service, &strayed);
+    if (strayed_find(facts, service, &strayed)) {
+        concern->news = 1; /* an open page that has advised a repair is sent again */
+    } else {
+        say_why_not_repaired(facts->state, service, &target, concern);
+    }
     return true;
 }
 

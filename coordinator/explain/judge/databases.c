@@ -8,6 +8,7 @@
 #include "core/move.h"
 #include "core/pending.h"
 #include "explain/group.h"
+#include "explain/past.h"
 #include "explain/strayed.h"
 
 #define WAY_BACK_RUNBOOK "region-is-back"
@@ -180,9 +181,7 @@ bool databases_may_hide_writes(const struct facts *facts, uint32_t service, uint
 }
 
 bool databases_may_have_lost(const struct move *move, uint64_t *ret_ms) {
-    bool has_effect = move->result == RESULT_DONE || move->result == RESULT_RELEASED ||
-                      move->result == RESULT_HALF_MOVED;
-    if (!has_effect || !databases_may_lose(move->kind, move->gates, ret_ms)) {
+    if (!past_move_has_effect(move) || !databases_may_lose(move->kind, move->gates, ret_ms)) {
         return false;
     }
     /* An undo keeps the writes that the old primary has taken since the decision. */

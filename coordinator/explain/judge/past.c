@@ -18,6 +18,11 @@ const struct move *past_find_move(const struct state *state, const char *service
     return NULL;
 }
 
+bool past_move_has_effect(const struct move *move) {
+    return !move->would_have && (move->result == RESULT_DONE || move->result == RESULT_RELEASED ||
+                                 move->result == RESULT_HALF_MOVED);
+}
+
 const struct event *facts_damaged_nodes(const struct facts *facts, uint64_t within_ms, char *names,
                                         size_t size) {
     const struct state *state = facts->state;

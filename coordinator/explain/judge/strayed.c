@@ -6,7 +6,7 @@
 #include "base/text.h"
 #include "explain/databases.h"
 #include "explain/outage.h"
-#include "explain/preview.h"
+#include "explain/past.h"
 #include "explain/target_advice.h"
 #include "explain/words.h"
 
@@ -74,13 +74,28 @@ static void advise_adoption(const struct facts *facts, uint32_t service, struct 
     }
 }
 
+/* Whether the service last left the region by a failover, Noctua's or one by hand that somebody has
+ * adopted. Unlike a switchover, a failover can't demote the primary that it leaves. */
+static bool was_left_by_failover(const struct state *state, uint32_t service, uint32_t region) {
+    const char *name = region_name(state, region);
+    for (uint64_t i = 1; i <= state->move_count && i <= MOVE_MAX; i++) {
+        const struct move *move = &state->moves[(state->move_count - i) % MOVE_MAX];
+        bool changes_region = execution_kind_moves(move->kind) || move->kind == EXECUTION_ADOPT;
+        bool leaves = changes_region && text_equal(move->from, name) && !text_equal(move->to, name);
+        if (leaves && past_move_has_effect(move) &&
+            text_equal(move->service, state->services[service].name)) {
+            return move->kind != EXECUTION_SWITCHOVER;
+        }
+    }
+    return false;
+}
+
 /* Whether the service's newest data may be in the region, which isn't the active one. */
-static bool may_have_newest_data(const struct service *s, const struct service_databases *databases,
-                                 uint32_t region) {
-    /* A failover can't demote the primary that it leaves, so that primary may have returned. */
-    bool may_be_old_primary = s->execution.kind == EXECUTION_FAILOVER &&
-                              s->execution.from == region &&
-                              !has_only_standbys(databases, s->active);
+static bool may_have_newest_data(const struct state *state, uint32_t service,
+                                 const struct service_databases *databases, uint32_t region) {
+    const struct service *s = &state->services[service];
+    bool may_be_old_primary =
+        was_left_by_failover(state, service, region) && !has_only_standbys(databases, s->active);
     return has_all_primaries(databases, region) && !may_be_old_primary &&
            !has_left_records_behind(s);
 }
@@ -95,7 +110,7 @@ bool strayed_find(const struct facts *facts, uint32_t service, struct strayed *r
     struct service_databases databases;
     facts_view_databases(facts, service, &databases);
     bool is_active_down = outage_looks_down(facts, service, s->active);
-    bool may_have_data = may_have_newest_data(s, &databases, region);
+    bool may_have_data = may_have_newest_data(state, service, &databases, region);
     /* A replica set may elect a primary elsewhere by itself, but a watched database doesn't. */
     bool may_be_promoted = may_have_data && state->spec.services[service].database_count > 0;
     if (!is_active_down && !may_be_promoted) {
@@ -136,9 +151,10 @@ void strayed_say_doubt(const struct facts *facts, uint32_t service, char text[CO
     }
     struct service_databases databases;
     facts_view_databases(facts, service, &databases);
-    if (may_have_newest_data(&facts->state->services[service], &databases, region)) {
+    if (may_have_newest_data(facts->state, service, &databases, region)) {
         concern_say(text,
-                    ". If somebody has moved the service on purpose, have an admin run `adopt --to "
+                    ". If somebody has moved the service on purpose, with its data, have an admin "
+                    "run `adopt --to "
                     "%s`. If not, repair the records",
                     region_name(facts->state, region));
     }

@@ -74,9 +74,12 @@ static void expect_page(const char *text, const char *command) {
     assert_int_equal(page->news, !text_equal(command, REPAIR));
 }
 
-static void let_last_move_be_failover_from_west(void) {
-    group_service(&group)->execution.kind = EXECUTION_FAILOVER;
-    group_service(&group)->execution.from = WEST;
+static struct move *add_to_history(enum execution_kind kind, const char *from, const char *to) {
+    struct move *move = &group.state->moves[group.state->move_count++];
+    *move = (struct move){.service = "nocturnal", .kind = kind, .result = RESULT_DONE};
+    (void)TEXT_COPY(move->from, from);
+    (void)TEXT_COPY(move->to, to);
+    return move;
 }
 
 static void plan_repair(void) {
@@ -88,9 +91,11 @@ static void plan_repair(void) {
 
 TEST(test_both_choices_are_named_if_no_database_shows_where_the_data_is, SHOWN) {
     observe(all_up);
-    expect_page(CHANGED ". If somebody has moved the service on purpose, have an admin run `adopt "
-                        "--to us-west-2`. If not, repair the records",
-                REPAIR);
+    expect_page(
+        CHANGED
+        ". If somebody has moved the service on purpose, with its data, have an admin run `adopt "
+        "--to us-west-2`. If not, repair the records",
+        REPAIR);
     plan_repair();
     assert_int_equal(json_array_size(at("warnings")), 0);
 }
@@ -110,7 +115,7 @@ TEST(test_a_drill_by_hand_is_adopted_if_the_database_shows_it, SHOWN) {
     watch_database(standby, primary);
     observe(all_up);
     expect_page(HARMFUL "the database's primary is in us-west-2" IF_BY_HAND, ADOPT);
-    let_last_move_be_failover_from_west();
+    add_to_history(EXECUTION_FAILOVER, "us-west-2", "us-east-1");
     expect_page(HARMFUL "the database's primary is in us-west-2" IF_BY_HAND, ADOPT);
 }
 
@@ -144,7 +149,8 @@ TEST(test_a_silent_database_does_not_count_as_a_standby, SHOWN) {
 /* A tool has reset the records, and the old region has returned with its old primary. */
 TEST(test_the_primary_that_a_failover_has_left_is_not_adopted, SHOWN) {
     const struct database_reading active[] = {primary, silent};
-    let_last_move_be_failover_from_west();
+    add_to_history(EXECUTION_FAILOVER, "us-west-2", "us-east-1");
+    add_to_history(EXECUTION_REPAIR, "us-east-1", "us-east-1");
     for (size_t i = 0; i < ARRAY_LENGTH(active); i++) {
         watch_database(active[i], primary);
         observe(all_up);
@@ -152,6 +158,26 @@ TEST(test_the_primary_that_a_failover_has_left_is_not_adopted, SHOWN) {
     }
     observe(only_east_down);
     expect_page(HARMFUL "us-east-1 looks down", EXPLAIN);
+}
+
+TEST(test_only_the_last_departure_from_the_region_counts, SHOWN) {
+    watch_database(primary, primary);
+    observe(all_up);
+    add_to_history(EXECUTION_ADOPT, "us-west-2", "us-east-1"); /* after a failover by hand */
+    add_to_history(EXECUTION_SWITCHOVER, "us-west-2", "us-east-1")->result = RESULT_CANCELLED;
+    expect_page(CHANGED, REPAIR);
+    /* A switchover demotes the primary that it leaves, so somebody has promoted it again. */
+    add_to_history(EXECUTION_SWITCHOVER, "us-west-2", "us-east-1");
+    add_to_history(EXECUTION_FAILOVER, "us-west-2", "us-east-1")->would_have = true;
+    add_to_history(EXECUTION_ADOPT, "us-west-2", "us-west-2");
+    (void)TEXT_COPY(add_to_history(EXECUTION_FAILOVER, "us-west-2", "us-east-1")->service, "other");
+    expect_page(HARMFUL MAY_BE_NEWEST IF_BY_HAND, ADOPT);
+}
+
+TEST(test_the_adoption_follows_its_condition_at_once, SHOWN) {
+    group.state->spec.services[0].policy.foreign_change = FOREIGN_REPAIR;
+    observe(only_east_down);
+    expect_page(HARMFUL "us-east-1 looks down" IF_BY_HAND, ADOPT);
 }
 
 TEST(test_records_that_left_without_the_database_are_repaired, SHOWN) {

@@ -11,6 +11,9 @@ const struct event *past_find_event(const struct state *state, uint64_t number);
 /* Returns the service's move with this epoch from the history, or NULL if it isn't kept. */
 const struct move *past_find_move(const struct state *state, const char *service, uint64_t epoch);
 
+/* Whether an operation of the history was carried out, completely or in part. */
+bool past_move_has_effect(const struct move *move);
+
 /* Writes to `names` a comma-separated list of the nodes whose own copy of the replicated state was
  * found to be damaged in the last `within_ms`. Returns the newest event that reports such damage,
  * or NULL if there is none. */
