@@ -29,6 +29,26 @@ sys.argv = sys.argv[2:]
 runpy.run_path(sys.argv[0], run_name="__main__")
 """
 
+# Runs the program, and answers each change N times with 409, as Patroni does if another writer was faster.
+RIVAL = """
+import http.client, runpy, sys
+conflicts, send, receive = int(sys.argv[1]), http.client.HTTPConnection.request, http.client.HTTPConnection.getresponse
+sent = 0
+def request(connection, method, path, body, headers):
+    global sent
+    is_change = method == "PATCH" and "noctua_probe" not in body
+    sent += is_change
+    connection.is_refused = is_change and sent % (conflicts + 1) != 0
+    send(connection, *(("GET", path, None) if connection.is_refused else (method, path, body)), headers)
+def getresponse(connection):
+    reply = receive(connection)
+    reply.status = 409 if connection.is_refused else reply.status
+    return reply
+http.client.HTTPConnection.request, http.client.HTTPConnection.getresponse = request, getresponse
+sys.argv = sys.argv[2:]
+runpy.run_path(sys.argv[0], run_name="__main__")
+"""
+
 
 def succeeds(done):
     assert done.returncode == 0, done.stdout + done.stderr
@@ -78,6 +98,12 @@ def test_a_standby_that_misses_the_last_writes_isnt_promoted(pair):
         assert f"the last writes haven't reached {WEST}, so {EAST} stays the primary" in done.stderr
         writers.wait_for_more()
     assert not writers.lost_in(pair.east) and not pair.west.takes_writes()
+
+
+def test_a_change_that_meets_another_writer_is_sent_again(pair):
+    rival = [sys.executable, "-c", RIVAL, "2", pair.programs / "patroni"]
+    succeeds(pair.run("promote", active=WEST, kind="switchover", program=rival))
+    assert pair.west.takes_writes() and not pair.east.takes_writes()
 
 
 def test_a_drill_keeps_the_users_settings(pair):
