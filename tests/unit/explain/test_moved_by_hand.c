@@ -125,7 +125,8 @@ TEST(test_nobody_is_told_to_stop_the_primary_that_has_the_users, SHOWN) {
     char command[CONCERN_TEXT_SIZE];
     watch_database(primary, primary);
     observe(all_up);
-    (void)TEXT_COPY(spec->runbooks[spec->runbook_count++].name, "region-is-back");
+    (void)TEXT_COPY(spec->runbooks[spec->runbook_count].name, "region-is-back");
+    spec->runbook_count++;
     expect_page(HARMFUL MAY_BE_NEWEST IF_BY_HAND, ADOPT);
     assert_false(databases_advise_way_back(&facts, 0, command));
     const struct concern *page = find_page(ALARM_TWO_PRIMARIES);
