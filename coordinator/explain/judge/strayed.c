@@ -154,8 +154,7 @@ void strayed_say_doubt(const struct facts *facts, uint32_t service, char text[CO
     if (may_have_newest_data(facts->state, service, &databases, region)) {
         concern_say(text,
                     ". If somebody has moved the service on purpose, with its data, have an admin "
-                    "run `adopt --to "
-                    "%s`. If not, repair the records",
+                    "run `adopt --to %s`. If not, repair the records",
                     region_name(facts->state, region));
     }
 }
