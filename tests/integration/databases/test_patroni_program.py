@@ -106,6 +106,13 @@ def test_a_change_that_meets_another_writer_is_sent_again(pair):
     assert pair.west.takes_writes() and not pair.east.takes_writes()
 
 
+def test_a_change_that_patroni_never_stores_fails_with_its_cause(pair):
+    rival = [sys.executable, "-c", RIVAL, "3", pair.programs / "patroni"]
+    done = pair.run("promote", active=WEST, kind="switchover", program=rival)
+    assert done.returncode != 0 and "couldn't store a change in 3 attempts" in done.stderr, done.stderr
+    assert pair.east.takes_writes() and not pair.west.takes_writes()
+
+
 def test_a_drill_keeps_the_users_settings(pair):
     own = {"restore_command": "false", "create_replica_methods": ["basebackup"]}
     pair.west.patch({"standby_cluster": own})
