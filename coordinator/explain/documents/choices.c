@@ -308,6 +308,22 @@ static void choices_of_window(const struct story *story, json_t *choices) {
     }
 }
 
+static void choices_of_strayed(const struct story *story, const struct strayed *strayed,
+                               json_t *choices) {
+    const struct state *state = story->facts->state;
+    if (strayed->adoption[0] != '\0') {
+        char condition[CONCERN_TEXT_SIZE] = "";
+        concern_say(condition,
+                    "if somebody has moved the service from %s to %s by hand, with its data",
+                    region_name(state, state->services[story->service].active),
+                    region_name(state, strayed->region));
+        document_offer(choices, condition, strayed->adoption);
+    }
+    if (strayed->repair[0] != '\0') {
+        document_offer(choices, "if the records were changed by mistake", strayed->repair);
+    }
+}
+
 struct help {
     const char *service;
     json_t *choices;
@@ -371,11 +387,11 @@ json_t *story_choices(const struct story *story) {
         }
         return choices;
     }
+    /* In any other case, a concern has the right command, and offer_help offers it. */
     struct strayed strayed;
-    if (wants_move && strayed_find(story->facts, story->service, &strayed) &&
-        strayed.adoption[0] != '\0') {
-        document_offer(choices, "if somebody has moved the service by hand, with its data",
-                       strayed.adoption);
+    if (strayed_find(story->facts, story->service, &strayed) &&
+        (wants_move || strayed.is_in_doubt)) {
+        choices_of_strayed(story, &strayed, choices);
     }
     if (s->suspect.open) {
         choices_of_window(story, choices);

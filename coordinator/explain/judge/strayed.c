@@ -74,30 +74,59 @@ static void advise_adoption(const struct facts *facts, uint32_t service, struct 
     }
 }
 
-/* Whether the service last left the region by a failover, Noctua's or one by hand that somebody has
- * adopted. Unlike a switchover, a failover can't demote the primary that it leaves. */
-static bool was_left_by_failover(const struct state *state, uint32_t service, uint32_t region) {
+/* Finds the kind of operation that last took the service out of the region. Returns false if the
+ * history doesn't show one. */
+static bool find_departure(const struct state *state, uint32_t service, uint32_t region,
+                           enum execution_kind *ret) {
+    const struct service *s = &state->services[service];
+    /* A move enters the history only when it ends, which may be long after it has switched DNS. */
+    if (s->execution.from == region && s->execution.to == s->active) {
+        *ret = s->execution.kind;
+        return true;
+    }
     const char *name = region_name(state, region);
+    bool has_later_move = false;
     for (uint64_t i = 1; i <= state->move_count && i <= MOVE_MAX; i++) {
         const struct move *move = &state->moves[(state->move_count - i) % MOVE_MAX];
         bool changes_region = execution_kind_moves(move->kind) || move->kind == EXECUTION_ADOPT;
-        bool leaves = changes_region && text_equal(move->from, name) && !text_equal(move->to, name);
-        if (leaves && past_move_has_effect(move) &&
-            text_equal(move->service, state->services[service].name)) {
-            return move->kind != EXECUTION_SWITCHOVER;
+        if (!changes_region || !past_move_has_effect(move) || !text_equal(move->service, s->name)) {
+            continue;
+        }
+        if (text_equal(move->to, name)) {
+            /* The next move has left the region. After a recovery, it doesn't name its origin. */
+            return has_later_move;
+        }
+        *ret = move->kind;
+        has_later_move = true;
+        if (text_equal(move->from, name)) {
+            return true;
         }
     }
     return false;
 }
 
-/* Whether the service's newest data may be in the region, which isn't the active one. */
-static bool may_have_newest_data(const struct state *state, uint32_t service,
-                                 const struct service_databases *databases, uint32_t region) {
+/* Where the service's newest data is, while the records point to a region that isn't active. */
+enum newest_data {
+    DATA_STAYED,
+    DATA_IN_DOUBT,
+    DATA_MAY_HAVE_MOVED,
+};
+
+static enum newest_data locate_newest_data(const struct state *state, uint32_t service,
+                                           const struct service_databases *databases,
+                                           uint32_t region) {
     const struct service *s = &state->services[service];
-    bool may_be_old_primary =
-        was_left_by_failover(state, service, region) && !has_only_standbys(databases, s->active);
-    return has_all_primaries(databases, region) && !may_be_old_primary &&
-           !has_left_records_behind(s);
+    if (!has_all_primaries(databases, region) || has_left_records_behind(s)) {
+        return DATA_STAYED;
+    }
+    enum execution_kind departure;
+    if (has_only_standbys(databases, s->active) ||
+        !find_departure(state, service, region, &departure) || departure == EXECUTION_SWITCHOVER) {
+        return DATA_MAY_HAVE_MOVED;
+    }
+    /* Unlike a switchover, a failover can't demote the primary that it leaves, so that primary may
+     * have returned. An adoption follows a move by hand, which may have been of either kind. */
+    return departure == EXECUTION_ADOPT ? DATA_IN_DOUBT : DATA_STAYED;
 }
 
 bool strayed_find(const struct facts *facts, uint32_t service, struct strayed *ret) {
@@ -110,15 +139,18 @@ bool strayed_find(const struct facts *facts, uint32_t service, struct strayed *r
     struct service_databases databases;
     facts_view_databases(facts, service, &databases);
     bool is_active_down = outage_looks_down(facts, service, s->active);
-    bool may_have_data = may_have_newest_data(state, service, &databases, region);
+    enum newest_data data = locate_newest_data(state, service, &databases, region);
+    bool may_have_data = data != DATA_STAYED;
     /* A replica set may elect a primary elsewhere by itself, but a watched database doesn't. */
     bool may_be_promoted = may_have_data && state->spec.services[service].database_count > 0;
     if (!is_active_down && !may_be_promoted) {
         return false;
     }
-    *ret = (struct strayed){.region = region};
+    *ret = (struct strayed){.region = region, .is_in_doubt = data == DATA_IN_DOUBT};
     if (is_active_down) {
         concern_say(ret->why, "%s looks down", region_name(state, s->active));
+    } else if (ret->is_in_doubt) {
+        concern_say(ret->why, "either region may have the newest data");
     } else if (has_only_standbys(&databases, s->active)) {
         concern_say(ret->why, "the database's primary is in %s", region_name(state, region));
     } else {
@@ -128,12 +160,32 @@ bool strayed_find(const struct facts *facts, uint32_t service, struct strayed *r
     if (may_have_data) {
         advise_adoption(facts, service, ret);
     }
+    if (ret->is_in_doubt && !is_active_down) {
+        (void)concern_append_command(facts, service, EXECUTION_REPAIR, ret->repair);
+    }
     return true;
+}
+
+/* The text names the direction, because somebody may well have moved the service the other way. */
+static void say_choices(const struct facts *facts, uint32_t service, uint32_t region,
+                        char text[CONCERN_TEXT_SIZE]) {
+    uint32_t active = facts->state->services[service].active;
+    const char *there = region_name(facts->state, region);
+    concern_say(text,
+                ". If somebody has moved the service from %s to %s, with its data, have an admin "
+                "run `adopt --to %s`",
+                region_name(facts->state, active), there, there);
+    if (!outage_looks_down(facts, service, active)) {
+        concern_say(text, ". If not, repair the records");
+    }
 }
 
 void strayed_advise(const struct facts *facts, uint32_t service, const struct strayed *strayed,
                     struct concern *concern) {
-    if (strayed->adoption[0] == '\0') {
+    if (strayed->is_in_doubt) {
+        say_choices(facts, service, strayed->region, concern->text);
+    }
+    if (strayed->is_in_doubt || strayed->adoption[0] == '\0') {
         concern_advise(concern, ADVICE(explain, facts->state->services[service].name));
         return;
     }
@@ -151,10 +203,7 @@ void strayed_say_doubt(const struct facts *facts, uint32_t service, char text[CO
     }
     struct service_databases databases;
     facts_view_databases(facts, service, &databases);
-    if (may_have_newest_data(facts->state, service, &databases, region)) {
-        concern_say(text,
-                    ". If somebody has moved the service on purpose, with its data, have an admin "
-                    "run `adopt --to %s`. If not, repair the records",
-                    region_name(facts->state, region));
+    if (locate_newest_data(facts->state, service, &databases, region) != DATA_STAYED) {
+        say_choices(facts, service, region, text);
     }
 }

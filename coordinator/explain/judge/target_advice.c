@@ -37,11 +37,8 @@ bool concern_find_gates_to_skip(const struct facts *facts, uint32_t service,
     return true;
 }
 
-/* Appends to `command` the noctuactl command for an adoption or a repair, as `kind` selects. If
- * gates would refuse that operation, the command includes --skip for them. If it would be refused
- * even with --skip, the function appends nothing and returns false. */
-static bool append_advised_command(const struct facts *facts, uint32_t service,
-                                   enum execution_kind kind, char command[CONCERN_TEXT_SIZE]) {
+bool concern_append_command(const struct facts *facts, uint32_t service, enum execution_kind kind,
+                            char command[CONCERN_TEXT_SIZE]) {
     const struct service *s = &facts->state->services[service];
     char skips[CONCERN_TEXT_SIZE];
     if (!concern_find_gates_to_skip(facts, service, kind, s->active, skips)) {
@@ -70,8 +67,8 @@ static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, 
         return;
     }
     if ((repairs && ending_suggests_return(facts->state, service)) ||
-        (adopts && !append_advised_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
-        (repairs && !append_advised_command(facts, service, EXECUTION_REPAIR, concern->command))) {
+        (adopts && !concern_append_command(facts, service, EXECUTION_ADOPT, concern->command)) ||
+        (repairs && !concern_append_command(facts, service, EXECUTION_REPAIR, concern->command))) {
         concern_advise(concern, ADVICE(explain, facts->state->services[service].name));
     } else if (repairs) {
         strayed_say_doubt(facts, service, concern->text);

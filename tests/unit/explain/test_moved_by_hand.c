@@ -18,6 +18,11 @@
     ". If somebody has moved the service to us-west-2 by hand, with its data, have an admin "      \
     "accept that"
 #define MAY_BE_NEWEST "the primary in us-west-2 may have the newest data"
+#define EITHER "either region may have the newest data"
+#define IF_MOVED                                                                                   \
+    ". If somebody has moved the service from us-east-1 to us-west-2, with its data, have an "     \
+    "admin run `adopt --to us-west-2`"
+#define IF_NOT ". If not, repair the records"
 
 static const enum opinion_value only_east_down[REGION_MAX] = {OPINION_DOWN, OPINION_UP};
 static const enum opinion_value none_up[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN};
@@ -91,11 +96,7 @@ static void plan_repair(void) {
 
 TEST(test_both_choices_are_named_if_no_database_shows_where_the_data_is, SHOWN) {
     observe(all_up);
-    expect_page(
-        CHANGED
-        ". If somebody has moved the service on purpose, with its data, have an admin run `adopt "
-        "--to us-west-2`. If not, repair the records",
-        REPAIR);
+    expect_page(CHANGED IF_MOVED IF_NOT, REPAIR);
     plan_repair();
     assert_int_equal(json_array_size(at("warnings")), 0);
 }
@@ -161,16 +162,91 @@ TEST(test_the_primary_that_a_failover_has_left_is_not_adopted, SHOWN) {
     expect_page(HARMFUL "us-east-1 looks down", EXPLAIN);
 }
 
+/* The failover has switched DNS, and still waits for copies. The history doesn't have it yet. */
+TEST(test_the_primary_that_an_open_failover_has_left_is_not_adopted, SHOWN) {
+    watch_database(primary, primary);
+    observe(all_up);
+    add_to_history(EXECUTION_SWITCHOVER, "us-west-2", "us-east-1");
+    group_service(&group)->execution = (struct execution){
+        .kind = EXECUTION_FAILOVER,
+        .phase = EXECUTION_RUNNING,
+        .has_stages = true,
+        .from = WEST,
+        .to = EAST,
+        .steps = {{.kind = STEP_DNS, .phase = STEP_DONE}, {.kind = STEP_CAPACITY}},
+        .step_count = 2};
+    assert_false(execution_is_moving(&group_service(&group)->execution));
+    expect_page(CHANGED, REPAIR);
+}
+
+/* Noctua can't know whether the earlier move by hand has left its primary behind, or whether the
+ * team has demoted that primary, and has now moved by hand again. */
+TEST(test_neither_side_is_advised_in_a_region_that_was_left_by_hand, SHOWN) {
+    struct spec_service *spec = &group.state->spec.services[0];
+    char command[CONCERN_TEXT_SIZE];
+    watch_database(primary, primary);
+    observe(all_up);
+    (void)TEXT_COPY(spec->runbooks[spec->runbook_count].name, "region-is-back");
+    spec->runbook_count++;
+    add_to_history(EXECUTION_ADOPT, "us-west-2", "us-east-1");
+    expect_page(HARMFUL EITHER IF_MOVED IF_NOT, EXPLAIN);
+    assert_false(databases_advise_way_back(&facts, 0, command));
+    const struct concern *page = find_page(ALARM_TWO_PRIMARIES);
+    assert_string_equal(page->text,
+                        "ledger has a second primary in us-west-2. DNS sends the users to "
+                        "us-west-2, so check which side has the newest data before you stop "
+                        "either" IF_MOVED IF_NOT);
+    assert_string_equal(page->command, EXPLAIN);
+    keep(document_explain(&facts, 0, NULL));
+    expect_text("choices.0", "if somebody has moved the service from us-east-1 to us-west-2 by "
+                             "hand, with its data: " ADOPT);
+    expect_text("choices.1", "if the records were changed by mistake: " REPAIR);
+    plan_repair();
+    expect_text("warnings.0", "This repair takes the users from us-west-2 to us-east-1, but " EITHER
+                              ". Your other choices: " EXPLAIN);
+
+    watch_database(silent, primary);
+    observe(only_east_down);
+    expect_page(HARMFUL "us-east-1 looks down" IF_MOVED, EXPLAIN);
+    keep(document_explain(&facts, 0, NULL));
+    assert_non_null(strstr(json_string_value(at("choices.0")), ADOPT));
+    assert_null(strstr(json_string_value(at("choices.1")), REPAIR));
+}
+
+TEST(test_a_second_failover_by_hand_without_a_watched_database_names_the_adoption, SHOWN) {
+    add_to_history(EXECUTION_ADOPT, "us-west-2", "us-east-1");
+    observe(all_up);
+    expect_page(CHANGED IF_MOVED IF_NOT, REPAIR);
+    observe(only_east_down);
+    expect_page(HARMFUL "us-east-1 looks down" IF_MOVED, EXPLAIN);
+}
+
+/* After `noctuad recover`, the group doesn't know the active region, so the adoption has no origin.
+ */
+TEST(test_an_adoption_after_a_recovery_leaves_the_region_of_the_move_before, SHOWN) {
+    watch_database(primary, primary);
+    observe(all_up);
+    add_to_history(EXECUTION_ADOPT, "", "us-west-2");
+    add_to_history(EXECUTION_ADOPT, "", "us-east-1");
+    expect_page(HARMFUL EITHER IF_MOVED IF_NOT, EXPLAIN);
+}
+
+TEST(test_the_advised_adoption_skips_the_gates_that_would_refuse_it, SHOWN) {
+    assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 600000), CORE_OK);
+    observe(only_east_down);
+    expect_page(HARMFUL "us-east-1 looks down" IF_BY_HAND, ADOPT " --skip vetoed --reason \"...\"");
+}
+
 TEST(test_only_the_last_departure_from_the_region_counts, SHOWN) {
     watch_database(primary, primary);
     observe(all_up);
-    add_to_history(EXECUTION_ADOPT, "us-west-2", "us-east-1"); /* after a failover by hand */
+    add_to_history(EXECUTION_FAILOVER, "us-west-2", "us-east-1");
     add_to_history(EXECUTION_SWITCHOVER, "us-west-2", "us-east-1")->result = RESULT_CANCELLED;
     expect_page(CHANGED, REPAIR);
     /* A switchover demotes the primary that it leaves, so somebody has promoted it again. */
     add_to_history(EXECUTION_SWITCHOVER, "us-west-2", "us-east-1");
     add_to_history(EXECUTION_FAILOVER, "us-west-2", "us-east-1")->would_have = true;
-    add_to_history(EXECUTION_ADOPT, "us-west-2", "us-west-2");
+    add_to_history(EXECUTION_ADOPT, "us-east-1", "us-east-1");
     (void)TEXT_COPY(add_to_history(EXECUTION_FAILOVER, "us-west-2", "us-east-1")->service, "other");
     expect_page(HARMFUL MAY_BE_NEWEST IF_BY_HAND, ADOPT);
 }

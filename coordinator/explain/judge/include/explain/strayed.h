@@ -14,6 +14,9 @@ struct strayed {
     /* The adoption that makes `region` the active one. It is "" if the service's data seems to be
      * elsewhere, or if the adoption would be refused. */
     char adoption[CONCERN_TEXT_SIZE];
+    /* An earlier move by hand has left `region`, so its primary may be a new one or a stale one. */
+    bool is_in_doubt;
+    char repair[CONCERN_TEXT_SIZE]; /* the other choice in that doubt; "" if it isn't possible */
 };
 
 /* Returns true if the records point to a region that doesn't look down, and either the active
@@ -22,7 +25,7 @@ struct strayed {
 bool strayed_find(const struct facts *facts, uint32_t service, struct strayed *ret);
 
 /* Ends the concern's text with the condition for the adoption, and advises that adoption. If there
- * is no adoption, advises `noctuactl explain`. */
+ * is no adoption, or if the data is in doubt, advises `noctuactl explain`. */
 void strayed_advise(const struct facts *facts, uint32_t service, const struct strayed *strayed,
                     struct concern *concern);
 

@@ -34,4 +34,10 @@ bool concern_find_gates_to_skip(const struct facts *facts, uint32_t service,
                                 enum execution_kind kind, uint32_t to,
                                 char skips[CONCERN_TEXT_SIZE]);
 
+/* Appends to `command` the noctuactl command for an adoption or a repair, as `kind` selects. If
+ * gates would refuse that operation, the command includes --skip for them. If it would be refused
+ * even with --skip, the function appends nothing and returns false. */
+bool concern_append_command(const struct facts *facts, uint32_t service, enum execution_kind kind,
+                            char command[CONCERN_TEXT_SIZE]);
+
 #endif
