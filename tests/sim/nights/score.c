@@ -243,6 +243,7 @@ void score_take_sample(struct sim *sim) {
     note_late_run(sim, execution);
     sample->has_event = sample->changes != 0;
     night->changes = night->users = 0;
+    assert(sim->zone_count <= WORLD_ZONE_MAX);
     for (uint32_t z = 0; z < sim->zone_count; z++) {
         sample->users[z] = (uint8_t)truth_users_region(sim, 0, z);
         night->users |= 1u << sample->users[z];
