@@ -125,7 +125,7 @@ static ProtobufCMessage *new_message(const ProtobufCFieldDescriptor *field) {
     const ProtobufCMessageDescriptor *descriptor = field->descriptor;
     ProtobufCMessage *message = malloc(descriptor->sizeof_message);
     assert(message != NULL);
-    descriptor->message_init(message);
+    protobuf_c_message_init(descriptor, message);
     return message;
 }
 

@@ -253,7 +253,7 @@ enum error_code bind_to_wire(const struct bind_table *table, struct arena *arena
     if (message == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory to encode");
     }
-    table->descriptor->message_init(message);
+    protobuf_c_message_init(table->descriptor, message);
     for (uint32_t i = 0; i < table->row_count; i++) {
         const struct bind_row *row = &table->rows[i];
         const ProtobufCFieldDescriptor *field = &table->descriptor->fields[i];
