@@ -122,6 +122,13 @@ def state_of(pid):
     return "X"
 
 
+def has_ended(pid):
+    """A zombie's files stay open, and locked, until its last thread has ended too."""
+    with contextlib.suppress(OSError):
+        return state_of(pid) in "XZ" and len(list(Path(f"/proc/{pid}/task").iterdir())) <= 1
+    return True
+
+
 def signal_family(pid, number):
     """Signals a process and its descendants, and returns their pids."""
     family = [pid]
@@ -148,7 +155,7 @@ def crash(how, processes, disks):
         signal_family(pid, signal.SIGKILL)
     for process in processes:
         process.kill()
-    wait_until(lambda: all(state_of(pid) in "XZ" for pid in family), 20, "the processes have ended")
+    wait_until(lambda: all(map(has_ended, family)), 20, "the processes have ended")
     for disk in cut:
         disk.unmount()
         disk.mount()
