@@ -2,6 +2,8 @@
 
 import contextlib
 import dataclasses
+import json
+import re
 import time
 
 import name_servers
@@ -9,6 +11,7 @@ import noctua
 import pytest
 import released
 import whole_shop
+import yaml
 from processes import wait_until
 from score import Score
 from whole_shop import EAST, WEST
@@ -185,3 +188,37 @@ def test_a_failover_of_patroni_inside_home(open_shop):
             wait_until(lambda: not shop.east.is_healthy(), 20, "home has lost its database")
         time.sleep(30)
         leader.start()
+
+
+def follow_advice_about_confirm(shop):
+    """`ready` names the value for a shop with PgBouncer last."""
+    def find_advice():
+        rows = json.dumps(shop.group.ask("ready", "shop", check=False)["rows"])
+        return re.search(r'Set `confirm` to [^"]*?(\d+s)[^"\d]*"', rows)
+
+    spec = yaml.safe_load(whole_shop.spec_of_the_guide())
+    spec["services"]["shop"]["policy"]["confirm"] = wait_until(find_advice, 120, "`ready` warns of `confirm`")[1]
+    shop.group.apply_spec(yaml.safe_dump(spec, sort_keys=False))
+
+
+def wait_for_renewal_of_lock(leader):
+    def count_renewals():
+        return leader.machine.text().count("the leader with the lock")
+
+    before = count_renewals()
+    wait_until(lambda: count_renewals() > before, 30, "Patroni renews its lock")
+
+
+def test_the_slowest_failover_of_patroni_moves_nothing_if_confirm_is_as_advised(open_shop):
+    """The leader dies with a fresh lock. PgBouncer's second retry then comes too early, so users wait for its third."""
+    with open_shop() as (shop, score):
+        follow_advice_about_confirm(shop)
+        with score.event("Patroni fails over slowly, `confirm` as advised", is_planned=False) as row:
+            leader = shop.east.primary()
+            wait_for_renewal_of_lock(leader)
+            with outage(row, shop.east):
+                leader.machine.kill()
+                wait_until(lambda: not shop.east.is_healthy(), 20, "home has lost its database")
+            time.sleep(30)
+            leader.start()
+        assert row.moves == 0
