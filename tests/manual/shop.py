@@ -91,6 +91,7 @@ class Shop:
         spec = yaml.safe_load(manual.examples(manual.read("spec.md"), "yaml")[-1])
         shop = spec["services"]["shop"]
         shop["mode"] = "auto"
+        del shop["policy"]["confirm"]  # the manual's screens show the default
         shop["checks"]["api"]["url"] = {region: self.world.service_url(region) for region in (EAST, WEST)}
         shop["dns"]["records"][HOST] = {"ttl": "10s", "type": "A",
                                         "values": {region: [balancers.IPV4[region]] for region in (EAST, WEST)}}

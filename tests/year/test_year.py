@@ -2,8 +2,7 @@
 
 import contextlib
 import dataclasses
-import json
-import re
+import subprocess
 import time
 
 import name_servers
@@ -180,25 +179,11 @@ def test_a_shared_dependency(open_shop):
         (shop.directory / "payments").unlink()
 
 
-def test_a_failover_of_patroni_inside_home(open_shop):
-    with open_shop() as (shop, score), score.event("Patroni fails over inside home", is_planned=False) as row:
-        leader = shop.east.primary()
-        with outage(row, shop.east):
-            leader.machine.kill()
-            wait_until(lambda: not shop.east.is_healthy(), 20, "home has lost its database")
-        time.sleep(30)
-        leader.start()
-
-
-def follow_advice_about_confirm(shop):
-    """`ready` names the value for a shop with PgBouncer last."""
-    def find_advice():
-        rows = json.dumps(shop.group.ask("ready", "shop", check=False)["rows"])
-        return re.search(r'Set `confirm` to [^"]*?(\d+s)[^"\d]*"', rows)
-
-    spec = yaml.safe_load(whole_shop.spec_of_the_guide())
-    spec["services"]["shop"]["policy"]["confirm"] = wait_until(find_advice, 120, "`ready` warns of `confirm`")[1]
-    shop.group.apply_spec(yaml.safe_dump(spec, sort_keys=False))
+def advice_for_default_confirm(shop):
+    """Returns the warnings that the program `patroni` gives to `ready`."""
+    environment = {"PATH": "/usr/bin", "NOCTUA_KEYS": "role warnings", "NOCTUA_CONFIRM_MS": "30000"}
+    return subprocess.run([shop.directory / "programs" / "patroni", "status", EAST], env=environment, text=True,
+                          capture_output=True, check=True, timeout=60).stdout
 
 
 def wait_for_renewal_of_lock(leader):
@@ -209,11 +194,14 @@ def wait_for_renewal_of_lock(leader):
     wait_until(lambda: count_renewals() > before, 30, "Patroni renews its lock")
 
 
-def test_the_slowest_failover_of_patroni_moves_nothing_if_confirm_is_as_advised(open_shop):
-    """The leader dies with a fresh lock. PgBouncer's second retry then comes too early, so users wait for its third."""
+def test_a_failover_of_patroni_inside_home(open_shop):
+    """The leader dies at the worst moment, with a fresh lock. PgBouncer retries every 15 s. Its second retry then comes
+    just before the promotion, so users wait for its third."""
+    confirm = yaml.safe_load(whole_shop.spec_of_the_guide())["services"]["shop"]["policy"]["confirm"]
     with open_shop() as (shop, score):
-        follow_advice_about_confirm(shop)
-        with score.event("Patroni fails over slowly, `confirm` as advised", is_planned=False) as row:
+        wait_until(lambda: f"with PgBouncer to {confirm}" in advice_for_default_confirm(shop), 60,
+                   "the program advises the guide's `confirm`")
+        with score.event("Patroni fails over inside home", is_planned=False) as row:
             leader = shop.east.primary()
             wait_for_renewal_of_lock(leader)
             with outage(row, shop.east):
@@ -221,4 +209,6 @@ def test_the_slowest_failover_of_patroni_moves_nothing_if_confirm_is_as_advised(
                 wait_until(lambda: not shop.east.is_healthy(), 20, "home has lost its database")
             time.sleep(30)
             leader.start()
-        assert row.moves == 0
+        assert row.lasted_s > 40, "the worst case was played"
+        paged = {page["payload"]["class"] for page in shop.pager.bodies("/v2/enqueue") if "payload" in page}
+        assert row.moves == 0 and "suspect" in paged and "moving" not in paged, "no move has begun"
