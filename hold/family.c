@@ -29,19 +29,21 @@ pid_t family_start(char **command, uint64_t epoch, const sigset_t *mask) {
     while (environ[count] != NULL) {
         count++;
     }
-    char **variables = calloc(count + 2, sizeof *variables);
+    char **variables = calloc(count + 2 + SOCKETS_VARIABLE_MAX, sizeof *variables);
     if (variables == NULL) {
         return -1;
     }
     (void)snprintf(variable, sizeof variable, EPOCH_NAME "%" PRIu64, epoch);
     variables[0] = variable;
-    for (size_t from = 0, to = 1; from < count; from++) {
+    size_t used = 1;
+    for (size_t from = 0; from < count; from++) {
         if (strncmp(environ[from], EPOCH_NAME, strlen(EPOCH_NAME)) != 0) {
-            variables[to++] = environ[from];
+            variables[used++] = environ[from];
         }
     }
     pid_t parent = getpid(), child = fork();
     if (child == 0) {
+        sockets_pass_on(&variables[used]);
         if (setpgid(0, 0) == 0 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent &&
             sigprocmask(SIG_SETMASK, mask, NULL) == 0) {
             (void)execvpe(command[0], command, variables);

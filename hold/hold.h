@@ -10,6 +10,7 @@
  *   signals.c    passes a supervisor's signals on to the command, each once
  *   terminal.c   lends the terminal to a command that needs it
  *   systemd.c    speaks to systemd for a unit with Type=notify
+ *   sockets.c    passes on the sockets that systemd has opened for the unit
  *   log.c        the log
  *   main.c       when the command is started and stopped
  *
@@ -202,6 +203,17 @@ int systemd_relay(void);
 void systemd_tell_stopping(void);
 void systemd_tell_waiting(const char *status);
 void systemd_tell_running(void);
+
+/* --- sockets.c --- */
+
+#define SOCKETS_VARIABLE_MAX 2
+
+/* In the first process, before any thread exists: notes whether systemd's sockets are meant for
+ * this process, and removes the variables that name a process from the environment. */
+void sockets_claim(void);
+/* In the command's process, before exec: stores the variables that give it those sockets, if any.
+ */
+void sockets_pass_on(char *ret_variables[SOCKETS_VARIABLE_MAX]);
 
 /* --- log.c --- */
 

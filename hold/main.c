@@ -260,6 +260,7 @@ int main(int argc, char **argv) {
     keeper.signals.supervisor = getppid();
     keeper.signals.is_in_unit = getenv("INVOCATION_ID") != NULL;
     keeper.is_emergency = keeper.options.is_emergency;
+    sockets_claim();
     int notifications = systemd_open();
     int signals = signalfd(-1, &all, SFD_CLOEXEC | SFD_NONBLOCK);
     pid_t child = signals >= 0 && prctl(PR_SET_CHILD_SUBREAPER, 1) == 0 ? fork() : -1;

@@ -12,6 +12,7 @@ noctua_hold = executable(
   'options.c',
   'processes.c',
   'signals.c',
+  'sockets.c',
   'systemd.c',
   'terminal.c',
   c_args: '-fPIE',

@@ -1,6 +1,7 @@
 """noctua-hold among the things around a worker: supervisors, systemd, terminals, proxies, resolvers, and no quorum."""
 
 import contextlib
+import json
 import os
 import pty
 import select
@@ -235,6 +236,65 @@ time.sleep(0.5)"""]
         unit.stdin.close()
         manager.wait_for(unit.pid, "STATUS=own")
     assert "STATUS=foreign" not in manager.lines
+
+
+# Answers each connection to systemd's socket with its process's IDs, and with what its variables say.
+LISTENER = """
+import json, os, socket
+ids = {"LISTEN_PID": str(os.getpid()), "LISTEN_PIDFDID": str(os.fstat(os.pidfd_open(os.getpid())).st_ino)}
+variables = {name: value for name, value in os.environ.items() if name.startswith("LISTEN_")}
+listener = socket.socket(fileno=3)
+while True:
+    with listener.accept()[0] as client:
+        client.sendall(json.dumps([ids, variables]).encode())
+"""
+# Stands between an older systemd and noctua-hold, and adds the variable of newer versions.
+ADDS_PIDFDID = """
+import os, sys
+os.environ["LISTEN_PIDFDID"] = str(os.fstat(os.pidfd_open(os.getpid())).st_ino + int(sys.argv[1]))
+os.execv(sys.argv[2], sys.argv[2:])
+"""
+
+
+@contextlib.contextmanager
+def activated(node, path, *wrapper):
+    """Yields a function that connects to the socket, and returns the answer of LISTENER."""
+    def ask():
+        with socket.socket(socket.AF_UNIX) as client:
+            client.settimeout(30 * noctua.PATIENCE)
+            wait_until(lambda: client.connect_ex(str(path)) == 0, 20, "the socket listens")
+            return json.loads(client.makefile().read())
+
+    with holding(["systemd-socket-activate", f"--listen={path}", "--fdname=web", *wrapper, *words(node.address), "--",
+                  sys.executable, "-c", LISTENER], start_new_session=True) as unit:
+        try:
+            yield ask
+        finally:
+            os.killpg(unit.pid, signal.SIGKILL)
+
+
+def test_the_command_gets_the_sockets_of_systemd(node, tmp_path):
+    with activated(node, tmp_path / "socket", "env", "-u", "LISTEN_PIDFDID") as ask:
+        ids, variables = ask()
+    assert variables == {"LISTEN_PID": ids["LISTEN_PID"], "LISTEN_FDS": "1", "LISTEN_FDNAMES": "web"}
+
+
+@pytest.mark.slow
+def test_each_start_of_the_command_gets_the_sockets(node, tmp_path):
+    with activated(node, tmp_path / "socket", sys.executable, "-c", ADDS_PIDFDID, "0") as ask:
+        for _ in range(2):
+            node.grants = True
+            ids, variables = ask()
+            assert variables == {**ids, "LISTEN_FDS": "1", "LISTEN_FDNAMES": "web"}
+            node.grants = False
+            wait_until(lambda pid=ids["LISTEN_PID"]: not os.path.exists(f"/proc/{pid}"), 20, "the command is stopped")
+
+
+@pytest.mark.parametrize("wrapper", [["sh", "-c", '"$@"; :', "-"], [sys.executable, "-c", ADDS_PIDFDID, "1"]],
+                         ids=["another process", "an earlier process with the same number"])
+def test_the_command_isnt_given_the_sockets_of_another_process(node, tmp_path, wrapper):
+    with activated(node, tmp_path / "socket", *wrapper) as ask:
+        assert ask()[1] == {}
 
 
 def test_the_shipped_unit_is_valid(tmp_path):
