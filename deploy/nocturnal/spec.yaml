@@ -43,7 +43,7 @@ services:
       credentials: file:mongo
       write_check: nocturnal.noctua
     databases:                 # together, these two limits stay within the RPO
-      redis: {program: redis.sh status, max_lag: 30m, max_lag_age: 30m}
+      redis: {program: redis status, max_lag: 30m, max_lag_age: 30m}
     dns:
       zone: Z1234567890ABC
       latch: {us-west-2: nocturnal-latch-usw2}   # Route 53 takes no changes while us-east-1 is down
@@ -70,7 +70,7 @@ services:
         steps:
           - run: sync-uploads.sh --if-switchover
             timeout: 5m
-          - run: redis.sh promote
+          - run: redis promote
             timeout: 1m
           - run: terraform.sh
             timeout: 6m
@@ -82,10 +82,12 @@ services:
           - run: sync-uploads.sh
             timeout: 1h
       region-is-back:
-        - run: redis.sh follow
-          timeout: 30m
+        - run: redis stop
         - run: sync-uploads.sh
           timeout: 1h
+        - approve: Erase what only the old Redis has?
+        - run: redis follow
+          timeout: 30m
       prepare-terraform:       # so that no move waits for a download
         at: "03:30"
         steps:

@@ -76,12 +76,17 @@ def spec_on_loopback(world, replica_set, fronts, front_url, receiver, confirm):
     return text
 
 
-def install_programs(directory, settings):
-    """As the README says, with further lines in nocturnal.conf. Returns the programs' folder."""
+def install_programs(directory, settings, redis=None):
+    """As the README says, with further lines in nocturnal.conf, and the addresses of the pair `redis`. Returns the
+    programs' folder."""
     programs = shutil.copytree(SHIPPED / "programs", directory / "programs")
+    shutil.copy(redis_servers.PROGRAM, programs)
     for path in [programs, *programs.iterdir()]:
         path.chmod(path.stat().st_mode & 0o755)
     (directory / "nocturnal.conf").write_text(f"{(SHIPPED / 'nocturnal.conf').read_text()}WORK={directory}\n{settings}")
+    if redis:
+        shipped = (SHIPPED / "redis.conf").read_text()
+        (directory / "redis.conf").write_text(shipped.partition("[servers]")[0] + redis.addresses)
     (directory / "secrets").mkdir(mode=0o700, exist_ok=True)
     (directory / "secrets" / "redis").write_text(f"{redis_servers.PASSWORD}\n")
     return programs
@@ -115,12 +120,13 @@ def read_stored(tools, region, key):
 class Platform:
     """The nodes reach the test world. Their programs reach moto and real servers, through `tools`."""
 
-    def __init__(self, world, replica_set, receiver, tools, settings):
+    def __init__(self, world, replica_set, receiver, tools, settings, redis):
         self.world = world
         self.replica_set = replica_set
         self.receiver = receiver
         self.tools = tools
         self.settings = settings
+        self.redis = redis
         self.group = None
 
     def install(self, group):
@@ -129,7 +135,7 @@ class Platform:
         group.environment["PATH"] = self.tools.path if self.tools else str(group.directory / "no-tools")
         group.pki("issue", "user", "bob", "--role", "operator", "--out", str(group.user("bob")))
         for node in group.nodes.values():
-            programs = install_programs(node.directory, self.settings)
+            programs = install_programs(node.directory, self.settings, self.redis)
             node.write_config(inspect="500ms", asks_dns=True, rehearses=False, more=f"programs: {programs}")
 
     def put_secret(self, name, text):
@@ -186,7 +192,7 @@ class Platform:
 
 
 @contextlib.contextmanager
-def running(directory, receiver, confirm="1h", armed_by_hand=True, tools=None, settings=""):
+def running(directory, receiver, confirm="1h", armed_by_hand=True, tools=None, settings="", redis=None):
     """Adopted and well, with the latch armed. With the default `confirm`, no test races with a failover."""
     with contextlib.ExitStack() as stack:
         stack.enter_context(balancers.records_on_loopback())
@@ -200,13 +206,12 @@ def running(directory, receiver, confirm="1h", armed_by_hand=True, tools=None, s
             mongod.running(directory / "set", "world-4.4", FIVE, priorities=[3, 2, 1, 1, 1]))
         front_url = stack.enter_context(front_door(world))
         fronts = stack.enter_context(balancers.Balancers(directory / "balancers", world.service_url))
-        platform = Platform(world, replica_set, receiver, tools, settings)
+        platform = Platform(world, replica_set, receiver, tools, settings, redis)
         group = stack.enter_context(running_group(directory / "group", world, platform.install))
         fronts.give_ca(group)
         group.wait_for_level()
         spec = spec_on_loopback(world, replica_set, fronts, front_url, receiver, confirm)
-        has_redis = "REDIS_HOSTS" in settings
-        group.apply_spec(spec if has_redis else re.sub(r" +databases:.*\n.*\n", "", spec))
+        group.apply_spec(spec if redis else re.sub(r" +databases:.*\n.*\n", "", spec))
         noctua.wait_until(lambda: knows_all(group), 40, "the set is known")
         group.adopt()
         group.wait_for_health()

@@ -18,9 +18,6 @@ fail() {
 ACTIVE=${NOCTUA_TO:-$NOCTUA_FROM}
 STANDBY=${REGIONS[0]}
 [ "$STANDBY" != "$ACTIVE" ] || STANDBY=${REGIONS[1]}
-# switchover, failover, undo, or empty if no move started the run. Only a switchover may depend on the old region.
-# shellcheck disable=SC2034
-MOVE_KIND=${NOCTUA_MOVE_KIND:-}
 export AWS_DEFAULT_REGION=$ACTIVE AWS_PAGER=
 
 # in_region NAME REGION

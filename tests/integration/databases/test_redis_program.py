@@ -1,90 +1,96 @@
-"""The program `redis` with real servers, which have TLS, ports of their own, and a user for Noctua."""
+"""The program `redis` with real servers: no move loses a write that it could keep, and each leaves a writable primary.
 
-import contextlib
-import json
-import os
+test_redis_settings.py has the servers' settings and the program's file.
+"""
+
 import shutil
-import subprocess
+import signal
 import threading
 
-import noctua
 import pytest
+import redis_servers
 from noctua import wait_until
-from processes import ENDS_WITH_US, Process
+from redis_servers import DURABLE, EAST, WEST, WITH_PASSWORD
 
-EAST, WEST, _ = noctua.REGIONS
-PROGRAM = noctua.ROOT / "deploy" / "redis" / "redis"
-needs_redis = pytest.mark.skipif(not shutil.which("redis-server"), reason="needs redis-server")
-
-
-class Server(Process):
-    def __init__(self, directory, port, more=""):
-        self.port, self.tls = port, directory / "tls.pem"
-        (folder := directory / str(port)).mkdir()
-        (folder / "redis.conf").write_text(
-            f"bind 127.0.0.1\nport 0\ntls-port {port}\ntls-replication yes\ntls-auth-clients no\ndir {folder}\n"
-            f"tls-cert-file {self.tls}\ntls-key-file {directory}/tls.key\ntls-ca-cert-file {self.tls}\nappendonly yes\n"
-            f"requirepass own\nmasterauth own\nuser noctua on >p#ss ~* &* +@all\nrepl-diskless-sync-delay 0\n{more}")
-        super().__init__("Redis", [*ENDS_WITH_US, "redis-server", folder / "redis.conf"], folder / "log")
-
-    def client(self, *words):
-        return ["redis-cli", "--tls", "--cacert", self.tls, "-h", "127.0.0.1", "-p", str(self.port), "-a", "own",
-                "--no-auth-warning", *words]
-
-    def ask(self, *words):
-        done = subprocess.run(self.client(*words), text=True, capture_output=True, check=False, timeout=30)
-        return done.stdout.strip()
-
-    def boot(self):
-        self.start()
-        wait_until(lambda: self.ask("PING") == "PONG", 30, "Redis answers")
-
-    def add(self, row):
-        return self.ask("EVAL", "return redis.call('sadd', KEYS[1], ARGV[1])", "1", "rows", str(row)) == "1"
-
-    def rows(self):
-        return set(map(int, self.ask("SMEMBERS", "rows").split()))
-
-
-class Pair:
-    def __init__(self, directory):
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", "/CN=redis", "-keyout", "tls.key", "-out", "tls.pem"],
-                       cwd=directory, capture_output=True, check=True)
-        first, second = noctua.free_ports(2)
-        self.east, self.west = Server(directory, first), Server(directory, second, f"replicaof 127.0.0.1 {first}\n")
-        (directory / "password").write_bytes(b"\xef\xbb\xbfp#ss\r\n")
-        self.file = directory / "redis.conf"
-        self.file.write_text("[settings]\nuser = noctua\npassword = password\ntls = yes\nca = tls.pem\ncatch_up = 2\n"
-                             f"[servers]\n{EAST} = 127.0.0.1:{first}\n{WEST} = 127.0.0.1:{second}\n")
-
-    def run(self, *words, active="", kind="", status=0, **environment):
-        environment.update(PATH=os.environ["PATH"], NOCTUA_TO=active, NOCTUA_MOVE_KIND=kind)
-        done = subprocess.run([PROGRAM, "--config", self.file, *words], text=True, capture_output=True, check=False,
-                              timeout=90, env=environment)
-        assert done.returncode == status, done
-        return done.stdout + done.stderr
-
-    def read(self, region, **environment):
-        return json.loads(self.run("status", region, **environment))
-
-    def wait_for_follower(self, region):
-        wait_until(lambda: self.read(region).get("followers"), 30, f"{region} has a follower")
+slow = pytest.mark.slow
+# The commands that the manual asks for.
+NOCTUA = "user noctua on >password +info +config +replicaof +pubsub\n"
+REPLICATOR = "user copier on >other +psync +replconf +ping\nmasteruser copier\nmasterauth other\n"
 
 
 @pytest.fixture
 def pair(tmp_path):
-    pair = Pair(tmp_path)
-    with contextlib.ExitStack() as stack:
-        for server in (pair.east, pair.west):
-            stack.callback(server.kill)
-            server.boot()
-        pair.wait_for_follower(EAST)
+    with redis_servers.running(tmp_path, both=DURABLE + WITH_PASSWORD + NOCTUA,
+                               own="user = noctua\npassword = password\n") as pair:
         yield pair
 
 
-@needs_redis
-@pytest.mark.slow
+def fail_over(pair):
+    """Row 1 is only in the east, which is dead, and row 2 only in the west."""
+    pair.west.signal(signal.SIGSTOP)
+    pair.east.ask("CLIENT", "KILL", "TYPE", "replica")
+    assert pair.east.add(1)
+    pair.east.kill()
+    pair.west.signal(signal.SIGCONT)
+    assert "may still take writes" in pair.move("failover", WEST)
+    assert pair.west.add(2)
+
+
+def go_home(pair, rows):
+    pair.run("follow", active=WEST)
+    pair.east.wait_to_follow(pair.west)
+    pair.move("switchover", EAST)
+    pair.west.wait_to_follow(pair.east)
+    assert pair.east.rows() == pair.west.rows() == rows
+
+
+# --- readings
+
+
+def test_the_status_that_noctua_reads(pair):
+    primary = pair.read(EAST)
+    assert (primary["role"], primary["followers"]) == ("primary", [WEST])
+    wait_until(lambda: pair.read(WEST)["position"] >= primary["position"] > 0, 20, "the replica has caught up")
+    assert pair.read(WEST).keys() == {"role", "position"} and pair.read(WEST)["role"] == "standby"
+    assert pair.findings(EAST) == pair.findings(WEST) == {}
+    for server in (pair.east, pair.west):
+        assert "config|set" not in server.ask("INFO", "all") and "REWRITE" not in server.text()
+    pair.west.cut_off(pair.east)
+    assert pair.east.add(1)
+    assert pair.read(EAST)["followers"] == [] and pair.read(WEST)["position"] < pair.read(EAST)["position"]
+    pair.move("failover", WEST)
+    assert (pair.read(EAST)["role"], pair.read(WEST)["role"]) == ("changing", "primary")
+    pair.east.kill()
+    assert "Connection refused" in pair.run("status", EAST, status=1)
+
+
+@slow
+def test_a_server_that_hangs_is_no_obstacle_for_the_other(pair):
+    for region, other in ((WEST, pair.east), (EAST, pair.west)):
+        other.signal(signal.SIGSTOP)
+        assert pair.findings(region) == {}
+        other.signal(signal.SIGCONT)
+
+
+def test_only_a_refusal_of_config_is_an_obstacle(pair, tmp_path):
+    """A wrapper of redis-cli makes the server hang between the two requests of a reading."""
+    client = tmp_path / "bin" / "redis-cli"
+    client.parent.mkdir()
+    client.write_text(f'#!/bin/sh\ncase "$*" in *CONFIG*) kill -STOP {pair.west.pid} ;; esac\n'
+                      f'exec {shutil.which("redis-cli")} "$@"\n')
+    client.chmod(0o755)
+    answer = pair.run("status", WEST, PATH=f"{client.parent}:/usr/bin")
+    pair.west.signal(signal.SIGCONT)
+    assert '"standby"' in answer and "obstacle" not in answer
+    pair.west.ask("ACL", "SETUSER", "noctua", "-config")
+    assert "needs the command CONFIG" in pair.findings(WEST, keys="")["obstacle"]
+    assert "NOPERM" in pair.move("switchover", WEST, status=1) and pair.east.takes_writes()
+
+
+# --- switchovers
+
+
+@slow
 def test_a_drill_loses_no_write(pair):
     acknowledged, is_over = set(), threading.Event()
 
@@ -98,90 +104,214 @@ def test_a_drill_loses_no_write(pair):
     (writer := threading.Thread(target=write, daemon=True)).start()
     for region in (WEST, EAST):
         wait_until(lambda count=len(acknowledged): len(acknowledged) > count + 10, 30, "the client writes")
-        assert "is told to follow" in pair.run("promote", active=region, kind="switchover")
-        pair.wait_for_follower(region)
+        assert "is told to follow" in pair.move("switchover", region)
+        wait_until(lambda region=region: pair.read(region)["followers"], 30, f"{region} has a follower")
     is_over.set()
     writer.join()
     assert acknowledged <= pair.east.rows() and not pair.west.add(-1)
 
 
-@needs_redis
-@pytest.mark.slow
-def test_a_switchover_to_a_replica_that_lacks_writes_is_refused(pair):
-    pair.west.ask("CONFIG", "SET", "masterauth", "wrong")
-    pair.east.ask("CLIENT", "KILL", "TYPE", "replica")
-    assert pair.east.add(1)
-    assert f"{EAST} stays the primary" in pair.run("promote", active=WEST, kind="switchover", status=1)
-    assert pair.east.add(2) and not pair.west.add(3)
+def test_a_switchover_waits_for_a_replica_that_is_behind(tmp_path):
+    """A replica that is paused for writes answers, but applies nothing."""
+    with redis_servers.running(tmp_path) as pair:
+        pair.west.ask("CLIENT", "PAUSE", 600000, "WRITE")
+        assert pair.east.add(1)
+        with pair.begin("promote", active=WEST, kind="switchover") as program:
+            wait_until(lambda: not pair.east.takes_writes(), 20, "the writes are stopped")
+            program.terminate()
+        assert pair.east.add(2), "a program that is ended lets the old primary write again"
+        with pair.begin("promote", active=WEST, kind="switchover") as program:
+            wait_until(lambda: not pair.east.takes_writes(), 20, "the writes are stopped")
+            pair.west.ask("CLIENT", "UNPAUSE")
+            assert "is told to follow" in program.stdout.read()
+        assert pair.west.rows() == {1, 2}
 
 
-@needs_redis
-def test_a_refused_promotion_leaves_the_old_primary_writable(pair):
+def test_a_replica_that_lacks_writes(pair):
+    east, west = pair.east, pair.west
+    west.cut_off(east)
+    assert east.add(1)
+    assert f"{EAST} stays the primary" in pair.move("switchover", WEST, status=1)
+    assert east.add(2) and not west.add(3)
+    assert "min-replicas-to-write 1000" not in east.file.read_text(), "it also takes writes after a restart"
+
+    for _ in range(2):
+        assert "keeps what only it has" in pair.move("failover", WEST)
+    # The failover is cancelled, and so the east is still the active region.
+    assert "promote it first" in pair.run("follow", active=EAST, status=1)
+    east.restart()
+    assert "both are primaries" in pair.move("switchover", WEST, status=1)
+    assert west.add(4) and not east.add(5)
+    pair.move("undo", EAST)
+    assert east.add(6) and not west.add(7) and (east.rows(), west.rows()) == ({1, 2, 6}, {4})
+
+
+def test_a_refused_promotion_leaves_both_servers_as_they_were(pair):
     for server in (pair.east, pair.west):
         server.ask("ACL", "SETUSER", "noctua", "-replicaof")
-    assert "NOPERM" in pair.run("promote", active=WEST, kind="switchover", status=1)
+    assert "NOPERM" in pair.move("switchover", WEST, status=1)
     assert pair.east.add(1)
-    assert "is the primary" in pair.run("promote", active=EAST, kind="undo")
+    pair.west.restart()
+    pair.west.wait_to_follow(pair.east)
+    assert "is the primary" in pair.move("undo", EAST)
 
 
-@needs_redis
-def test_a_failover_warns_if_a_restart_would_undo_it(pair):
-    pair.east.kill()
-    pair.west.ask("ACL", "SETUSER", "noctua", "-config|rewrite")
-    assert "RESTART WOULD ERASE" in pair.run("promote", active=WEST, kind="failover", status=1)
-    assert pair.west.add(1)
-
-
-@needs_redis
-@pytest.mark.slow
 def test_the_undo_of_a_killed_switchover_keeps_the_new_writes(pair):
-    pair.east.ask("CONFIG", "SET", "min-replicas-to-write", "1000")
+    pair.east.set("min-replicas-to-write", 1000)
     wait_until(lambda: pair.read(EAST)["position"] == pair.read(WEST)["position"], 30, "the replica has caught up")
     pair.west.ask("REPLICAOF", "NO", "ONE")
     assert pair.west.add(1)
-    assert "is told to follow" in pair.run("promote", active=EAST, kind="undo")
+    assert "is told to follow" in pair.move("undo", EAST)
     assert pair.east.add(2) and pair.east.rows() == {1, 2}
 
 
-@needs_redis
-@pytest.mark.slow
-def test_a_failover_and_the_way_back(pair):
-    pair.east.kill()
-    assert "may still take writes" in pair.run("promote", active=WEST, kind="failover")
-    pair.west.terminate(30)
-    for server in (pair.east, pair.west):
-        server.boot()
-    assert pair.east.add(1) and pair.west.add(2)
-    assert "both are primaries" in pair.run("promote", active=EAST, kind="switchover", status=1)
+# --- failovers
+
+
+@slow
+@pytest.mark.parametrize("old_primary", ["dead", "hung"])
+def test_a_failover_and_the_way_back(pair, old_primary, tmp_path):
+    east, west = pair.east, pair.west
+    east.signal(signal.SIGKILL if old_primary == "dead" else signal.SIGSTOP)
+    pair.move("switchover", WEST, status=1)
+    assert not west.takes_writes()
+    assert "may still take writes" in pair.move("failover", WEST)
+    east.kill()
+    west.restart()
+    east.start()
+    assert east.add(1) and west.add(2)
+    assert "both are primaries" in pair.move("switchover", EAST, status=1)
     assert "--rdb" in pair.run("stop", active=WEST)
-    assert not pair.east.add(3) and pair.east.rows() == {1}
+    assert not east.add(3) and east.rows() == {1}
+    east.ask("--rdb", tmp_path / "copy.rdb")
+    assert b"rows" in (tmp_path / "copy.rdb").read_bytes()
     assert "nothing was changed" in pair.run("follow", active=EAST, status=1)
     pair.run("follow", active=WEST)
-    pair.run("promote", active=EAST, kind="switchover")
-    assert pair.east.rows() == {2} and pair.east.add(4)
+    east.restart()
+    go_home(pair, {2})
+    for server in (east, west):
+        server.restart()
+    west.wait_to_follow(east)
 
 
-@needs_redis
-def test_the_set_up_is_examined_only_for_a_node_that_asks(pair):
-    def warnings(region):
-        return " ".join(pair.read(region, NOCTUA_KEYS="role warnings")["warnings"])
+@slow
+@pytest.mark.parametrize("login, place", [
+    (WITH_PASSWORD, "command line"), ("", "command line"), (WITH_PASSWORD + REPLICATOR, "included file"),
+    (WITH_PASSWORD, "command line with masterauth"), (WITH_PASSWORD + REPLICATOR, "command line with masteruser")],
+    ids=["a password", "no password", "an included file", "masterauth as an option", "masteruser as an option"])
+def test_a_restart_with_replicaof_erases_nothing(tmp_path, login, place):
+    with redis_servers.running(tmp_path, both=DURABLE + login) as pair:
+        east, west = pair.east, pair.west
+        own_login = [west.setting(name) for name in ("masteruser", "masterauth")]
+        if place == "included file":
+            (tmp_path / "included.conf").write_text(pair.replicaof + REPLICATOR.partition("\n")[2])
+            text = west.file.read_text().replace(pair.replicaof, "").replace(REPLICATOR.partition("\n")[2], "")
+            west.file.write_text(f"{text.replace('masterauth password', '')}include {tmp_path}/included.conf\n")
+        else:
+            west.arguments += f"--{pair.replicaof}".split()
+            west.arguments += {"masterauth": ["--masterauth", "password"],
+                               "masteruser": ["--masteruser", "copier"]}.get(place.split()[-1], [])
+        west.restart()
+        west.wait_to_follow(east)
+        fail_over(pair)
+        east.start()
+        west.restart()
+        west.wait_to_be_turned_away(east)
+        assert west.rows() == {2} and not west.add(3)
 
-    assert "warnings" not in pair.read(EAST) and warnings(EAST) == warnings(WEST) == ""
-    pair.west.ask("CONFIG", "SET", "min-replicas-to-write", "1", "replica-read-only", "no", "maxmemory", "1")
-    assert all(word in warnings(WEST) for word in ("min-replicas-to-write", "replica-read-only", "maxmemory"))
-    with subprocess.Popen(pair.east.client("SUBSCRIBE", "__sentinel__:hello"), stdout=subprocess.DEVNULL) as sentinel:
-        try:
-            wait_until(lambda: "Sentinel" in warnings(EAST), 20, "the Sentinel is found")
-        finally:
-            sentinel.kill()
+        assert pair.read(WEST)["role"] == "changing" and "redis promote" in pair.findings(WEST)["switchover_obstacle"]
+        assert "may lack writes" in pair.move("switchover", EAST, status=1)
+        assert "promote it first" in pair.run("follow", active=WEST, status=1)
+        assert "keeps what only it has" in pair.move("", WEST)
+        assert west.add(4) and not east.add(5) and east.rows() == {1}
+        go_home(pair, {2, 4})
+        assert [west.setting(name) for name in ("masteruser", "masterauth")] == own_login
+        assert "noctua-guard" not in west.file.read_text()
 
 
-@pytest.mark.parametrize("text, words", [
-    ("[servers]\na = h:1\n", "with two regions"), ("[servers]\na = h:1\nb = h:1\n", "the same server"),
-    ("[servers]\na = redis://h\nb = h:1\n", "write a = HOST:6379"),
-    ("[settings]\ntls = maybe\n[servers]\na = h:1\nb = h:2\n", "tls is yes or no")])
-def test_a_wrong_file_is_explained(tmp_path, text, words):
-    (tmp_path / "redis.conf").write_text(text)
-    done = subprocess.run([PROGRAM, "--config", tmp_path / "redis.conf", "status", "c"], text=True,
-                          capture_output=True, check=False)
-    assert done.returncode == 1 and words in done.stderr
+def test_a_failover_back_leaves_the_data_of_a_server_that_was_made_a_replica(pair):
+    fail_over(pair)
+    pair.east.start()
+    pair.west.ask("REPLICAOF", "127.0.0.1", pair.east.port)
+    assert "keeps what only it has" in pair.move("failover", EAST)
+    assert f"may have data that {EAST} lacks" in pair.run("stop", active=EAST)
+    pair.west.wait_to_be_turned_away(pair.east)
+    assert (pair.east.rows(), pair.west.rows()) == ({1}, {2})
+
+
+def test_a_server_that_cannot_write_its_file_is_not_promoted(pair):
+    east, west = pair.east, pair.west
+    with east.file_unwritable():
+        assert "Let the server write" in pair.move("switchover", WEST, status=1) and east.takes_writes()
+        assert pair.findings(EAST).keys() == {"switchover_obstacle"}
+        assert "is told to follow" in pair.move("undo", EAST)
+    with west.file_unwritable():
+        for kind in ("switchover", "failover"):
+            assert "REPLICAOF NO ONE" in pair.move(kind, WEST, status=1)
+            assert east.takes_writes() and not west.takes_writes()
+    west.ask("CONFIG", "RESETSTAT")
+    with west.file_unwritable():
+        west.ask("CONFIG", "REWRITE")
+        assert "run CONFIG REWRITE" in pair.findings(WEST, keys="")["obstacle"]
+    west.ask("CONFIG", "REWRITE")
+    assert pair.findings(WEST) == {}
+    east.kill()
+    with west.file_unwritable():
+        west.ask("REPLICAOF", "NO", "ONE")
+        assert "RESTART WOULD ERASE" in pair.move("failover", WEST, status=1) and west.takes_writes()
+
+
+# --- beside Sentinel, which looks at a server every 10 s
+
+
+@slow
+def test_sentinel_returns_with_the_old_region(tmp_path):
+    with redis_servers.running(tmp_path, west="replica-priority 0\n") as pair:
+        east, west, sentinel = pair.east, pair.west, pair.run_sentinel()
+        assert pair.findings(EAST).keys() == pair.findings(WEST).keys() == {"warnings"}
+        sentinel.kill()
+        fail_over(pair)
+        east.start()
+        sentinel.start()
+        wait_until(lambda: west.info()["role"] == "slave", 60, "Sentinel makes the new primary a replica")
+        west.wait_to_be_turned_away(east)
+        assert west.rows() == {2}
+        wait_until(lambda: "role-reported\nslave" in sentinel.ask("SENTINEL", "REPLICAS", "shop"), 30,
+                   "Sentinel has seen its success, and so won't repeat its order at once")
+
+        pair.move("", WEST)
+        wait_until(lambda: "role-reported\nslave" in sentinel.ask("SENTINEL", "MASTER", "shop"), 30,
+                   "Sentinel has no primary any more that the west could be told to follow")
+        assert west.add(3) and not east.add(4) and east.rows() == {1}
+        assert f"{east.folder}/dump.rdb" in pair.run("stop", active=WEST)
+        assert east.ask("SAVE") == "OK" and b"rows" in (east.folder / "dump.rdb").read_bytes()
+        go_home(pair, {2, 3})
+
+
+@slow
+@pytest.mark.parametrize("pace", [["INFO-PERIOD", 1000, "PUBLISH-PERIOD", 200], []], ids=["tenfold pace", "usual pace"])
+def test_a_drill_beside_sentinel(tmp_path, pace):
+    with redis_servers.running(tmp_path) as pair:
+        sentinel = pair.run_sentinel("sentinel down-after-milliseconds shop 1000\n")
+        assert not pace or sentinel.ask("SENTINEL", "DEBUG", *pace) == "OK"
+        for row, region, new, old in ((1, WEST, pair.west, pair.east), (2, EAST, pair.east, pair.west)):
+            pair.move("switchover", region)
+            assert new.add(row)
+            wait_until(lambda new=new: sentinel.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop").endswith(
+                f"\n{new.port}"), 90, "Sentinel agrees")
+            old.wait_to_follow(new)
+        assert pair.east.rows() == pair.west.rows() == {1, 2}
+
+
+@slow
+def test_a_sentinel_with_a_third_server_blocks_only_a_switchover(tmp_path):
+    with redis_servers.running(tmp_path) as pair:
+        pair.run_server("third", pair.both + pair.replicaof).wait_to_follow(pair.east)
+        assert pair.findings(EAST) == {}
+        pair.run_sentinel()
+        assert pair.findings(EAST, keys="switchover_obstacle").keys() == {"switchover_obstacle"}
+        assert "SENTINEL REMOVE" in pair.findings(EAST, keys="warnings")["warnings"]
+        assert "obstacle" not in pair.findings(WEST)
+        assert "SENTINEL REMOVE" in pair.move("switchover", WEST, status=1) and pair.east.takes_writes()
+        pair.move("failover", WEST)
+        assert pair.west.takes_writes()

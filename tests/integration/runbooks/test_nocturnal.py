@@ -33,13 +33,13 @@ def tools(own_network, tmp_path):
 
 @pytest.fixture
 def redis(own_network, tmp_path):
-    with redis_servers.running(tmp_path / "redis", EAST, WEST) as servers:
-        yield servers
+    with redis_servers.running(tmp_path / "redis") as pair:
+        yield pair
 
 
 def running_with_programs(tmp_path, receiver, tools, redis, **options):
-    settings = tools.prepare_moves([EAST, WEST]) + redis_servers.settings(redis)
-    return nocturnal.running(tmp_path, receiver, tools=tools, settings=settings, **options)
+    settings = tools.prepare_moves([EAST, WEST])
+    return nocturnal.running(tmp_path, receiver, tools=tools, settings=settings, redis=redis, **options)
 
 
 def applied(tools):
@@ -62,7 +62,8 @@ def test_the_spec_has_no_warning_and_names_what_is_shipped():
                           capture_output=True, text=True, timeout=60, check=False)
     assert (done.returncode, done.stderr) == (0, "") and "warning" not in done.stdout.lower(), done
     spec = (SHIPPED / "spec.yaml").read_text()
-    assert {*re.findall(r"- run: (\S+)", spec), "common.sh"} == {p.name for p in (SHIPPED / "programs").iterdir()}
+    programs = {path.name for path in [*(SHIPPED / "programs").iterdir(), redis_servers.PROGRAM]}
+    assert {*re.findall(r"- run: (\S+)", spec), "common.sh"} == programs
     page = (SHIPPED / "README.md").read_text()
     runbooks = re.findall(r"(?m)^ {6}([a-z-]+):$", spec.partition("runbooks:")[2])
     assert runbooks and [name for name in runbooks if f"`{name}`" not in page] == []
@@ -117,7 +118,7 @@ def test_the_region_dies_with_route_53(tools, redis, tmp_path, receiver):
         group, world, lost = platform.group, platform.world, platform.replica_set.members[:2]
         tools.call("s3", "put_object", EAST, Bucket=f"nocturnal-uploads-{EAST}", Key="late", Body=b"not replicated")
         tools.set_dead(EAST)
-        redis[EAST].kill()
+        redis.east.kill()
         route_53 = world.fault(kind="dead")
         with platform.leader_killed_at(f"/terraform-{WEST}"):
             for member in lost:
@@ -128,8 +129,8 @@ def test_the_region_dies_with_route_53(tools, redis, tmp_path, receiver):
         platform.wait_for("prepare-region", "done")
         assert region_of_primary(platform.replica_set, besides=lost) == WEST
         assert scales(group, WEST) == [(2, 4)]
-        assert redis[WEST].ask("SET", "since", "the failover") == "OK"
-        assert redis[WEST].calls("replicaof") == 1 and applied(tools) == [WEST]
+        assert redis.west.ask("SET", "since", "the failover") == "OK"
+        assert redis.west.calls("replicaof") == 1 and applied(tools) == [WEST]
 
         world.release(route_53)
         steps = platform.wait_for("after-move", "stopped")["steps"]
@@ -138,11 +139,14 @@ def test_the_region_dies_with_route_53(tools, redis, tmp_path, receiver):
             platform.wait_until_told(name, "initial", "resolution")
 
         tools.set_dead()
-        redis[EAST].start()
+        redis.east.start()
         noctua.wait_until(lambda: "TWO PRIMARIES" in group.ctl("status").stdout, 40, "the old primary is seen")
         platform.start("region-is-back")
+        platform.wait_for("region-is-back", "asks")
+        assert not redis.east.takes_writes() and not redis.east.follows(redis.west)
+        platform.approve("region-is-back")
         platform.wait_for("region-is-back", "done")
-        assert redis[EAST].follows(redis[WEST]) and redis[EAST].ask("GET", "since") == "the failover"
+        assert redis.east.follows(redis.west) and redis.east.ask("GET", "since") == "the failover"
         upload = tools.call("s3", "get_object", WEST, Bucket=f"nocturnal-uploads-{WEST}", Key="late")
         assert upload["Body"].read() == b"not replicated"
         assert moves(group) == [("failover", WEST)]
@@ -199,22 +203,22 @@ def test_the_quarterly_drill(tools, redis, tmp_path, receiver):
 
     with running_with_programs(tmp_path, receiver, tools, redis) as platform:
         group = platform.group
-        redis[WEST].cut_off(redis[EAST])
-        redis[EAST].ask("SET", "last", "write")
+        redis.west.cut_off(redis.east)
+        redis.east.ask("SET", "last", "write")
         noctua.wait_until(lambda: not can_switch_over(), 40, "the broken link is seen")
         platform.start("quarterly-drill")
         platform.approve("quarterly-drill")
         run = platform.wait_for("quarterly-drill", "asks")
-        assert "database_source" in run["steps"][run["step"] - 1]["detail"] and redis[EAST].takes_writes()
-        redis[WEST].mend_link()
+        assert "database_source" in run["steps"][run["step"] - 1]["detail"] and redis.east.takes_writes()
+        redis.west.mend_link()
         noctua.wait_until(can_switch_over, 40, "the mended link is seen")
         with platform.leader_killed_at(f"/terraform-{WEST}"):
             group.ctl("runs", "retry", run["number"])
         platform.approve("quarterly-drill")
         platform.wait_for("quarterly-drill", "done")
         assert moves(group) == [("switchover", WEST), ("switchover", EAST)]
-        assert redis[WEST].follows(redis[EAST]) and redis[EAST].takes_writes()
-        assert [server.promotions() for server in redis.values()] == [1, 1]
-        assert redis[EAST].ask("GET", "last") == "write" and applied(tools) == [EAST, WEST]
+        assert redis.west.follows(redis.east) and redis.east.takes_writes()
+        assert [server.promotions() for server in (redis.east, redis.west)] == [1, 1]
+        assert redis.east.ask("GET", "last") == "write" and applied(tools) == [EAST, WEST]
         platform.wait_for_users(EAST)
         assert platform.receiver.bodies("/team") and not platform.receiver.bodies("/users")
