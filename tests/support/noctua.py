@@ -31,7 +31,7 @@ HOLD = BUILD / "hold" / "noctua-hold"
 RDS = BUILD / "rds" / "noctua-rds"
 WORLD = BUILD / "tests" / "world" / "noctua-world"
 
-FEATURE_LEVEL = 6  # of this version
+FEATURE_LEVEL = 7  # of this version
 ELECTION_S = 20  # how long a group may be without a leader on a busy machine
 REGIONS = ["us-east-1", "us-west-2", "eu-west-1"]
 ZONE = "Z1234567890ABC"

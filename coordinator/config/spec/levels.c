@@ -16,7 +16,7 @@
 #include "core/features.h"
 #include "core/limits.h"
 
-#define LEVELS_RELEASED 5
+#define LEVELS_RELEASED 6
 #define PATH_SIZE ERROR_MESSAGE_MAX
 
 /* Both kinds of text are lists with blanks between their items. */
@@ -67,7 +67,7 @@ static const struct released_mapping released[] = {
      {"", "", "s3 region every grace min_size suffix role external_id", "at time_zone"}},
     {"spec.services.*.capacity.*",
      {"", "kubernetes ecs autoscaling replicas minimum enough ready_within standby", "",
-      "ready_by=platform|load_balancer"}},
+      "ready_by=platform|load_balancer", "", "try"}},
     {"spec.services.*.capacity.*.kubernetes",
      {"", "cluster kubeconfig context namespace deployment statefulset", "role external_id"}},
     {"spec.services.*.capacity.*.ecs", {"", "cluster service role external_id", ""}},
@@ -81,7 +81,7 @@ static const struct released_mapping released[] = {
      {"",
       "approve wait http scale restart run notify failover switchover to for expect match "
       "timeout on_failure=ask|stop|continue",
-      "on by=anybody|another", "outage=refuse|accept"}},
+      "on by=anybody|another", "outage=refuse|accept", "", "try"}},
 };
 
 struct place {

@@ -258,7 +258,7 @@ def test_recover_shows_and_asks_before_it_changes_anything(node):
 
 
 @pytest.mark.sanitizers
-@pytest.mark.parametrize("release", [released.FIRST, *released.ALL[-2:]], ids=lambda release: release.name)
+@pytest.mark.parametrize("release", [released.FIRST, *released.ALL[3:]], ids=lambda release: release.name)
 def test_a_survivor_of_an_earlier_release_is_recovered(own_network, release, tmp_path, world):
     """Each has an older feature level, and a long life behind it."""
     group = noctua.Group(tmp_path / "group", world, noctua.REGIONS[:1], cluster="test-group").make()

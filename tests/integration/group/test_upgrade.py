@@ -254,7 +254,7 @@ def check_limits_of(group, release, backup):
     spec = group.directory / "spec.yaml"
     old, new, ours, theirs = beyond(release)
     spec.write_text(spec.read_text().replace(old, new, 1))
-    if release.name == "0.6.0.5":  # it can read every spec
+    if release.name in ("0.6.0.5", "0.7.0.6"):  # they can read that change
         group.ctl("spec", "apply", spec, "--dry-run")
         lead(group, "n2")
         group.ctl("spec", "apply", spec, "--dry-run")
@@ -298,7 +298,8 @@ def test_from_a_release(release, released_group, tmp_path, world):
             lead(group, "n1")
             move(group, load, HOME)
             assert {level(n) for n in group.nodes.values()} == before
-            assert "feature level" in group.ctl("capacity", "nocturnal", "--try", "--dry-run", check=False).stderr
+            tried = group.ctl("capacity", "nocturnal", "--try", "--dry-run", check=False)
+            assert ("feature level" in tried.stderr) == (before != {6}), "level 6 has brought the tries"
             check_limits_of(group, release, tmp_path / "backup")
             restart(group, "n2", noctua.NOCTUAD)
             noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {THIS}, 30, "level")

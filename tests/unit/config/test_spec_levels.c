@@ -51,11 +51,11 @@ TEST(new_keys_and_words_are_named) {
         {SERVICE("capacity: {app: {try: false}}"), 6, "`services.shop.capacity.app.try`"},
         {SERVICE("runbooks: {a: [try: standby]}"), 6, "`services.shop.runbooks.a.try`"},
         /* Keys and words that no version has yet; and parts and neighbours of old ones. */
-        {"tomorrow: 1", 6, "`tomorrow`"},
-        {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 6, "`services.shop.dns.records.a.com.tt`"},
-        {SERVICE("homes: a"), 6, "`services.shop.homes`"},
-        {SERVICE("auto: a"), 6, "`services.shop.auto`"},
-        {SERVICE("mode: home"), 6, "`services.shop.mode: home`"},
+        {"tomorrow: 1", 7, "`tomorrow`"},
+        {SERVICE("dns: {records: {a.com: {tt: 1}}}"), 7, "`services.shop.dns.records.a.com.tt`"},
+        {SERVICE("homes: a"), 7, "`services.shop.homes`"},
+        {SERVICE("auto: a"), 7, "`services.shop.auto`"},
+        {SERVICE("mode: home"), 7, "`services.shop.mode: home`"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(table); i++) {
         struct error error = {ERROR_OK, ""};

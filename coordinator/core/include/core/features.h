@@ -11,7 +11,7 @@
 
 #define FEATURE_LEVEL_FIRST 1
 /* The highest level of the product. To begin a new level, raise this number. */
-#define FEATURE_LEVEL_OF_PRODUCT 6
+#define FEATURE_LEVEL_OF_PRODUCT 7
 
 /* The highest level that this build supports. Upgrade tests use a build with NOCTUA_NEXT, which
  * simulates the next release and has one more level. */
