@@ -109,6 +109,8 @@ static DEFINE_TABLE(database_reading_table, struct database_reading, database_re
     ROW_TEXT(struct database_reading, obstacle),
     ROW_TIME(struct database_reading, lag_since_ms),
     ROW_BOOL(struct database_reading, is_one_way),
+    ROW_BOOL(struct database_reading, needs_primary),
+    ROW_BOOL(struct database_reading, blocks_only_switchovers),
 );
 
 DEFINE_TABLE(report_opinion_table, struct report_opinion, observed_opinion,

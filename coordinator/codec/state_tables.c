@@ -220,6 +220,7 @@ static DEFINE_TABLE(region_notes_table, struct region_notes, region_notes,
     ROW_BOOL(struct region_notes, was_dead),
     ROW_TIME(struct region_notes, doubted_ms),
     ROW_ANY(struct region_notes, lack_row),
+    ROW_BOOL(struct region_notes, fell_with_users),
 );
 
 DEFINE_TABLE(ruling_table, struct ruling, ruling,

@@ -12,6 +12,17 @@ const char *database_role_text(enum database_role role) {
     return words[role];
 }
 
+void database_fit_to_level(const struct state *state, struct database_reading *reading) {
+    constexpr size_t longest_obstacle_of_level_6 = 127;
+    reading->is_one_way &= state_has(state, FEATURE_ONE_WAY_DATABASES);
+    if (!state_has(state, FEATURE_DATABASE_LIMITS)) {
+        /* The promoting program refuses such a switchover by itself. */
+        reading->obstacle[reading->blocks_only_switchovers ? 0 : longest_obstacle_of_level_6] =
+            '\0';
+        reading->blocks_only_switchovers = reading->needs_primary = false;
+    }
+}
+
 /* An answer is worth more than a failure, because a node may fail for reasons of its own. */
 static bool is_better(const struct database_reading *a, const struct database_reading *b) {
     if (database_answers(a->role) != database_answers(b->role)) {
@@ -64,19 +75,32 @@ void database_merge_view(const struct state *state, const struct policy_input *i
     }
 }
 
+uint32_t database_find_switchover_obstacle(const struct database_view *view, uint32_t to) {
+    assert(to < REGION_MAX);
+    if (__builtin_popcount(view->primaries) != 1 || view->primaries == UINT32_C(1) << to) {
+        return NONE_INDEX;
+    }
+    uint32_t primary = (uint32_t)__builtin_ctz(view->primaries);
+    if (view->regions[primary].obstacle[0] != '\0') {
+        return primary;
+    }
+    return view->regions[to].blocks_only_switchovers ? to : NONE_INDEX;
+}
+
 struct database_finding database_find_in_view(const struct database_view *view, uint32_t to) {
     static const struct database_reading unread = {.role = DATABASE_UNREAD};
     const struct database_reading *there = to < REGION_MAX ? &view->regions[to] : &unread;
     struct database_finding finding = {
         .role = there->role,
-        .has_obstacle = there->obstacle[0] != '\0',
+        .has_obstacle = database_has_obstacle(there),
         .lag_ms = there->has_lag ? there->lag_ms : UINT64_MAX,
         .lag_age_ms = there->has_lag ? there->lag_age_ms : UINT64_MAX,
     };
     if (to < REGION_MAX && __builtin_popcount(view->primaries) == 1) {
         const struct database_reading *primary = &view->regions[__builtin_ctz(view->primaries)];
         uint32_t followers = primary->is_one_way ? 0 : primary->followers;
-        finding.can_hand_over = ((view->primaries | followers) >> to & 1) != 0;
+        finding.can_hand_over = ((view->primaries | followers) >> to & 1) != 0 &&
+                                database_find_switchover_obstacle(view, to) == NONE_INDEX;
     }
     return finding;
 }

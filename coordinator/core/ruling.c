@@ -50,7 +50,7 @@ static bool notes_are_equal(const struct region_notes *a, const struct region_no
     return a->lack == b->lack && a->lack_row == b->lack_row && a->due_ms == b->due_ms &&
            a->has_answered == b->has_answered && a->was_dead == b->was_dead &&
            a->failed_ms == b->failed_ms && a->excused_ms == b->excused_ms &&
-           a->doubted_ms == b->doubted_ms;
+           a->doubted_ms == b->doubted_ms && a->fell_with_users == b->fell_with_users;
 }
 
 bool rulings_are_alike(const struct ruling *a, const struct ruling *b) {

@@ -5,6 +5,7 @@
 
 #include "plan_rules.h"
 #include "core/policy.h"
+#include "core/standing.h"
 
 static enum database_role role_of_set(const struct mongo_view *set, uint32_t region) {
     enum database_role role = set->facts.member_count > 0 ? DATABASE_UNKNOWN : DATABASE_UNREAD;
@@ -49,6 +50,7 @@ static void read_watched(const struct state *state, uint32_t service, uint32_t d
             .role = finding.role,
             .began_index = view->regions[r].began_index,
             .has_obstacle = !database_can_be_promoted(&finding),
+            .needs_primary = database_answers(finding.role) && view->regions[r].needs_primary,
             .lag = database_read_lag_gate(state, service, database, r, &finding),
         };
     }
@@ -91,6 +93,28 @@ bool service_databases_are_silent(const struct service_databases *databases, uin
         }
     }
     return false;
+}
+
+bool service_databases_need_primary(const struct service_databases *databases, uint32_t region) {
+    bool needs = false;
+    for (uint32_t d = 0; d < databases->count; d++) {
+        needs = needs || databases->each[d].regions[region].needs_primary;
+    }
+    return needs;
+}
+
+bool service_databases_await_promotion(const struct service_databases *databases,
+                                       const struct state *state, uint32_t service,
+                                       uint32_t region) {
+    bool lacks_primary = false;
+    for (uint32_t d = 0; d < databases->count; d++) {
+        const struct service_database *database = &databases->each[d];
+        lacks_primary =
+            lacks_primary || (database->regions[region].needs_primary && database->primaries == 0);
+    }
+    return lacks_primary && state->services[service].ruling.regions[region].fell_with_users &&
+           !standing_is_alive(standing_by_votes(state, service, region)) &&
+           !region_is_silent(state, region);
 }
 
 uint64_t service_databases_loss_ms(const struct service_databases *databases, uint32_t region) {

@@ -46,9 +46,17 @@ static const char *read_lag_age(struct parse *parse, const json_t *value) {
     return read_number(value, TIME_MAX_MS / 2, &parse->answer.lag_age_ms);
 }
 
-static const char *read_one_way(struct parse *parse, const json_t *value) {
-    parse->answer.is_one_way = json_is_true(value);
+static const char *read_flag(const json_t *value, bool *ret) {
+    *ret = json_is_true(value);
     return json_is_boolean(value) ? NULL : "true or false";
+}
+
+static const char *read_one_way(struct parse *parse, const json_t *value) {
+    return read_flag(value, &parse->answer.is_one_way);
+}
+
+static const char *read_needs_primary(struct parse *parse, const json_t *value) {
+    return read_flag(value, &parse->answer.needs_primary);
 }
 
 static const char *read_followers(struct parse *parse, const json_t *value) {
@@ -60,13 +68,21 @@ static const char *read_followers(struct parse *parse, const json_t *value) {
     return json_is_array(value) ? NULL : "a list of regions";
 }
 
-static const char *read_obstacle(struct parse *parse, const json_t *value) {
+/* A long text is cut. */
+static const char *read_text(const json_t *value, char ret[DATABASE_OBSTACLE_SIZE]) {
     if (!json_is_string(value)) {
         return "a text";
     }
-    (void)snprintf(parse->answer.obstacle, sizeof parse->answer.obstacle, "%s",
-                   json_string_value(value)); /* cut if it is long */
+    (void)snprintf(ret, DATABASE_OBSTACLE_SIZE, "%s", json_string_value(value));
     return NULL;
+}
+
+static const char *read_obstacle(struct parse *parse, const json_t *value) {
+    return read_text(value, parse->answer.obstacle);
+}
+
+static const char *read_switchover_obstacle(struct parse *parse, const json_t *value) {
+    return read_text(value, parse->answer.switchover_obstacle);
 }
 
 /* Too many or too long warnings are cut, because a warning must never block a move. */
@@ -88,10 +104,16 @@ static enum error_code read_key(struct parse *parse, const char *key, const json
     static const struct {
         const char *key;
         const char *(*read)(struct parse *parse, const json_t *value);
-    } readers[] = {{"role", read_role},          {"position", read_position},
-                   {"lag_ms", read_lag},         {"followers", read_followers},
-                   {"obstacle", read_obstacle},  {"warnings", read_warnings},
-                   {"lag_age_ms", read_lag_age}, {"one_way", read_one_way}};
+    } readers[] = {{"role", read_role},
+                   {"position", read_position},
+                   {"lag_ms", read_lag},
+                   {"followers", read_followers},
+                   {"obstacle", read_obstacle},
+                   {"warnings", read_warnings},
+                   {"lag_age_ms", read_lag_age},
+                   {"one_way", read_one_way},
+                   {"needs_primary", read_needs_primary},
+                   {"switchover_obstacle", read_switchover_obstacle}};
     for (size_t i = 0; i < ARRAY_LENGTH(readers); i++) {
         if (text_equal(key, readers[i].key)) {
             const char *wanted = json_is_null(value) ? NULL : readers[i].read(parse, value);

@@ -9,7 +9,8 @@
 
 /* The value of NOCTUA_KEYS. Older nodes refuse keys that they don't know, so a program prints a
  * newer key only if this variable names it. */
-#define DATABASE_KEYS "role position lag_ms lag_age_ms followers obstacle one_way"
+#define DATABASE_KEYS                                                                              \
+    "role position lag_ms lag_age_ms followers obstacle switchover_obstacle one_way needs_primary"
 #define DATABASE_KEYS_WITH_WARNINGS DATABASE_KEYS " warnings"
 
 /* The result of one run of the program. */
@@ -19,8 +20,8 @@ struct database_answer {
     uint64_t position, lag_ms; /* UINT64_MAX if the program has printed none */
     uint64_t lag_age_ms;       /* how long before the reading `lag_ms` was true */
     uint32_t followers;
-    bool is_one_way;
-    char obstacle[DATABASE_OBSTACLE_SIZE];
+    bool is_one_way, needs_primary;
+    char obstacle[DATABASE_OBSTACLE_SIZE], switchover_obstacle[DATABASE_OBSTACLE_SIZE];
 };
 
 /* Reads what a program has printed into `role` and the members after it, and into the warnings. */

@@ -176,7 +176,12 @@ struct database_reading database_history_read(const struct database_history *his
         for (uint32_t r = 0; r < REGION_MAX; r++) {
             reading.followers &= ~((uint32_t)history->regions[r].has_diverged << r);
         }
-        (void)TEXT_COPY(reading.obstacle, known->answer.obstacle);
+        reading.needs_primary = known->answer.needs_primary;
+        reading.blocks_only_switchovers =
+            known->answer.obstacle[0] == '\0' && known->answer.switchover_obstacle[0] != '\0';
+        (void)TEXT_COPY(reading.obstacle, reading.blocks_only_switchovers
+                                              ? known->answer.switchover_obstacle
+                                              : known->answer.obstacle);
         (void)text_make_line(text_clean(reading.obstacle));
     }
     if (reading.has_lag) {

@@ -338,8 +338,8 @@ void database_watch_add_to_report(struct database_watch *watch, struct report *r
         advance_history(watch, watched);
         for (uint32_t r = 0; r < report->region_count; r++) {
             struct database_reading reading = database_history_read(&watched->history, r);
-            reading.is_one_way &=
-                state_has(poller_state(&watch->poller), FEATURE_ONE_WAY_DATABASES);
+            database_fit_to_level(poller_state(&watch->poller), &reading);
+            (void)text_clean(reading.obstacle);
             report->opinions[watched->service][r].databases[watched->database] = reading;
         }
     }

@@ -81,6 +81,10 @@ static uint64_t find_excuse_ms(const struct situation *is, uint32_t r) {
     if (may_be_stopped(is, r)) {
         return RULING_UNDATED;
     }
+    /* The region can't recover before Noctua's own steps have promoted its database. */
+    if (is->regions[r].awaits_promotion) {
+        return RULING_UNDATED;
+    }
     if (standing_is_settled(is->regions[r].standing)) {
         return 0;
     }
@@ -159,6 +163,17 @@ static uint64_t find_certain_ms(const struct situation *is, const struct notes *
 
 static bool is_same_outage(const struct situation *is) {
     return is_voted_down(is, is->users) && !have_users_moved(is);
+}
+
+/* Returns the new value of `fell_with_users`. A region that was dead already has another cause for
+ * its outage, so a promotion there would lose writes and serve nobody. */
+static bool find_fell_with_users(const struct situation *is, uint32_t r) {
+    const struct region_facts *region = &is->regions[r];
+    if (r == is->users || !is_voted_down(is, r) || !is_same_outage(is)) {
+        return false;
+    }
+    return is->last->regions[r].fell_with_users ||
+           (region->needs_primary && region->standing == STANDING_FAILING);
 }
 
 /* Returns the new value of `url_has_worked`, which lasts as long as the region's outage. */
@@ -363,6 +378,7 @@ void notes_update(const struct situation *is, struct notes *ret) {
         note_copies(is, r, ret->is_lost, &ret->regions[r]);
         note_failure(is, r, &ret->regions[r]);
         note_doubt(is, r, &ret->regions[r]);
+        ret->regions[r].fell_with_users = find_fell_with_users(is, r);
     }
     ret->url_has_worked = find_url_has_worked(is);
     ret->was_down_to_promote = find_was_down_to_promote(is);

@@ -12,6 +12,7 @@
 #include "core/level4_moves.h"
 #include "core/move.h"
 #include "core/rule.h"
+#include "core/service_databases.h"
 #include "plan_rules.h"
 
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region) {
@@ -232,6 +233,18 @@ static void read_destination_gates(const struct state *state, const struct polic
     }
 }
 
+/* `to` may be NONE_INDEX. */
+static bool destination_awaits_promotion(const struct state *state,
+                                         const struct policy_input *input, uint32_t service,
+                                         uint32_t to, const struct mongo_view *view) {
+    if (to >= state->spec.region_count) {
+        return false;
+    }
+    struct service_databases databases;
+    service_databases_read(state, input, service, view, &databases);
+    return service_databases_await_promotion(&databases, state, service, to);
+}
+
 /* Evaluates the gates `verdict`, `confirmed` and `observers`, and stores the results in `gates`. */
 static void read_verdict_gates(const struct state *state, const struct policy_input *input,
                                uint32_t service, struct gate_reading gates[GATE_COUNT]) {
@@ -298,6 +311,11 @@ uint32_t policy_read_gates(const struct state *state, const struct policy_input 
     if (view == NULL) {
         policy_merge_set_view(state, input, service, &seen);
         view = &seen;
+    }
+    if (gates[GATE_TARGET_HEALTHY].result == GATE_FAIL &&
+        destination_awaits_promotion(state, input, service, to, view)) {
+        gates[GATE_TARGET_HEALTHY].result = GATE_PASS;
+        gates[GATE_TARGET_HEALTHY].value = GATE_TARGET_AWAITS_PROMOTION;
     }
     struct database_finding findings[DATABASE_MAX];
     database_find(state, input, service, to, findings);

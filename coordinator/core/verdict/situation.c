@@ -104,7 +104,7 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         const struct region_notes *notes = &s->ruling.regions[r];
         has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||
-                    notes->excused_ms != 0 || notes->doubted_ms != 0;
+                    notes->excused_ms != 0 || notes->doubted_ms != 0 || notes->fell_with_users;
     }
     return is_judged(s) || s->suspect.open || has_notes ||
            may_have_late_writers(state, service, state->time_ms);
@@ -345,6 +345,9 @@ static struct region_facts read_region(const struct reading *r, const struct sit
         .was_not_raised = execution->to == region && has_unsent_raise(execution),
         .is_far_behind = is_far_behind(r, region, is->move.skipped_gates),
         .is_changing = has_role(r, region, DATABASE_CHANGING),
+        .needs_primary = service_databases_need_primary(&r->databases, region),
+        .awaits_promotion =
+            service_databases_await_promotion(&r->databases, r->state, r->service, region),
         /* The probes of a cold standby fail until it has started, so those failures don't count
          * towards its error rate. */
         .errors_percent =

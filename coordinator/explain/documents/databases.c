@@ -4,6 +4,12 @@
 #include "explain/words.h"
 #include "sections.h"
 
+static json_t *trouble_of(const struct database_reading *reading) {
+    return reading->blocks_only_switchovers
+               ? document_format("no switchover: %s", reading->obstacle)
+               : document_text(reading->obstacle);
+}
+
 static json_t *region_row(const struct facts *facts, uint32_t service, uint32_t database,
                           uint32_t region, const struct database_reading *reading) {
     const struct state *state = facts->state;
@@ -16,7 +22,7 @@ static json_t *region_row(const struct facts *facts, uint32_t service, uint32_t 
     document_set(row, "role", document_text(database_role_text(reading->role)));
     document_set(row, "lag_ms", document_number_if(reading->has_lag, reading->lag_ms));
     document_set(row, "lag_age_ms", document_number_if(reading->has_lag, reading->lag_age_ms));
-    document_set(row, "trouble", facts->for_http ? NULL : document_text(reading->obstacle));
+    document_set(row, "trouble", facts->for_http ? NULL : trouble_of(reading));
     return row;
 }
 
@@ -33,4 +39,14 @@ json_t *document_databases(const struct facts *facts, uint32_t service) {
         }
     }
     return rows;
+}
+
+void document_append_database_warnings(const struct facts *facts, uint32_t service,
+                                       json_t *warnings) {
+    char text[CONCERN_TEXT_SIZE];
+    for (uint32_t d = 0; d < facts->state->spec.services[service].database_count; d++) {
+        for (uint32_t i = 0; database_say_warning(facts, service, d, i, text); i++) {
+            document_append(warnings, document_text(text));
+        }
+    }
 }

@@ -224,6 +224,9 @@ json_t *document_plan(const struct facts *facts, const struct move_preview *prev
     document_set(object, "skipped", document_gate_words(preview->skipped_gates));
     json_t *warnings = document_write_warnings(facts, preview);
     dns_append_warnings(facts, preview, warnings);
+    if (execution_kind_moves(preview->kind)) {
+        document_append_database_warnings(facts, preview->service, warnings);
+    }
     if (preview->kind == EXECUTION_TRY) {
         document_append(
             warnings,

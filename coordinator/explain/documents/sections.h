@@ -15,6 +15,9 @@
 /* Describes the replica set and its members. Returns JSON null if the service has no set. */
 json_t *document_replica_set(const struct facts *facts, uint32_t service);
 json_t *document_databases(const struct facts *facts, uint32_t service);
+/* Appends the warnings that the programs of the service's watched databases have printed. */
+void document_append_database_warnings(const struct facts *facts, uint32_t service,
+                                       json_t *warnings);
 
 /* Describes the database writes that the previewed move may lose, as a JSON object (see "loss" in
  * explain/documents.h). Returns NULL for a move that promotes no member. */

@@ -2,6 +2,7 @@
 #include "explain/databases.h"
 
 #include <assert.h>
+#include <stdio.h>
 
 #include "base/advice.h"
 #include "config/rds_command.h"
@@ -35,9 +36,45 @@ void database_say_role(const struct facts *facts, uint32_t service, uint32_t dat
     concern_say(text, "%s in %s is %s",
                 facts->state->spec.services[service].databases[database].name,
                 region_name(facts->state, region), database_role_text(reading->role));
-    if (reading->obstacle[0] != '\0' && !facts->for_http) {
+    if (database_has_obstacle(reading) && !facts->for_http) {
         concern_say(text, " (%s)", reading->obstacle);
     }
+}
+
+bool database_say_switchover_obstacle(const struct facts *facts, uint32_t service,
+                                      uint32_t database, const struct database_view *view,
+                                      uint32_t to, char text[CONCERN_TEXT_SIZE]) {
+    uint32_t region = database_find_switchover_obstacle(view, to);
+    if (region == NONE_INDEX) {
+        return false;
+    }
+    concern_say(text, "%s in %s allows no switchover",
+                facts->state->spec.services[service].databases[database].name,
+                region_name(facts->state, region));
+    if (!facts->for_http) {
+        concern_say(text, " (%s)", view->regions[region].obstacle);
+    }
+    return true;
+}
+
+bool database_say_warning(const struct facts *facts, uint32_t service, uint32_t database,
+                          uint32_t number, char text[CONCERN_TEXT_SIZE]) {
+    if (facts->database_warnings == NULL || facts->for_http) {
+        return false;
+    }
+    for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
+        const struct database_warnings *warnings =
+            facts->database_warnings(facts->readings_context, service, database, r);
+        uint32_t count = warnings == NULL ? 0 : warnings->count;
+        if (number < count) {
+            (void)snprintf(text, CONCERN_TEXT_SIZE, "%s in %s: %s",
+                           facts->state->spec.services[service].databases[database].name,
+                           region_name(facts->state, r), warnings->each[number]);
+            return true;
+        }
+        number -= count;
+    }
+    return false;
 }
 
 bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_t to,
@@ -54,12 +91,16 @@ bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_
         uint32_t suspected =
             GATE_BIT(GATE_DATABASE_SOURCE) | (lags ? GATE_BIT(GATE_REPLICATION_LAG) : 0);
         bool fails_target = (failing & GATE_BIT(GATE_DATABASE_TARGET)) != 0;
-        bool is_fit = database_answers(there->role) && there->obstacle[0] == '\0';
+        bool is_fit = database_answers(there->role) && !database_has_obstacle(there);
         if (fails_target ? is_fit : (failing & suspected) == 0) {
             continue;
         }
+        bool fails_source = (failing & GATE_BIT(GATE_DATABASE_SOURCE)) != 0;
         if (fails_target) {
             database_say_role(facts, service, d, to, there, text);
+        } else if (fails_source &&
+                   database_say_switchover_obstacle(facts, service, d, &view, to, text)) {
+            return true;
         } else if (view.primaries == 0) {
             concern_say(text, "no primary of %s answers", name);
         } else if (view.primaries != UINT32_C(1) << primary) {
@@ -67,8 +108,7 @@ bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_
         } else if (primary != to && (view.regions[primary].followers >> to & 1) == 0) {
             concern_say(text, "the primary of %s in %s doesn't list %s as a follower", name,
                         region_name(facts->state, primary), region_name(facts->state, to));
-        } else if (primary != to && view.regions[primary].is_one_way &&
-                   (failing & GATE_BIT(GATE_DATABASE_SOURCE)) != 0) {
+        } else if (primary != to && view.regions[primary].is_one_way && fails_source) {
             concern_say(text, "only a failover can promote %s, and that can't be reversed", name);
         } else {
             continue;

@@ -28,7 +28,17 @@ static void add_destination(struct ready *ready, uint32_t database,
     }
     ready_add(ready, "database", document_text(text), "follows",
               ready_warn_unless(there->role == DATABASE_STANDBY && is_listed &&
-                                there->obstacle[0] == '\0'));
+                                !database_has_obstacle(there)));
+}
+
+/* This row doesn't fail, because a failover would work, and the switchover is refused in time. */
+static void add_switchover(struct ready *ready, uint32_t database,
+                           const struct database_view *view) {
+    char text[CONCERN_TEXT_SIZE] = "";
+    if (database_say_switchover_obstacle(ready->facts, ready->service, database, view,
+                                         ready->rehearsal->to, text)) {
+        ready_warn(ready, "switchover", "no obstacle", "%s", text);
+    }
 }
 
 /* Warns of the first region that each node can't read or promote, although another node can. */
@@ -40,7 +50,7 @@ static void add_readers(struct ready *ready, uint32_t database, const struct dat
             const struct database_reading *own =
                 &report->opinions[ready->service][r].databases[database];
             char text[CONCERN_TEXT_SIZE] = "";
-            if (own->obstacle[0] != '\0' && view->regions[r].obstacle[0] == '\0') {
+            if (database_has_obstacle(own) && !database_has_obstacle(&view->regions[r])) {
                 database_say_role(ready->facts, ready->service, database, r, own, text);
                 ready_warn(ready, "database readers", "every node", "for %s, %s",
                            state->nodes[n].name, text);
@@ -51,18 +61,10 @@ static void add_readers(struct ready *ready, uint32_t database, const struct dat
 }
 
 static void add_programs_warnings(struct ready *ready, uint32_t database) {
-    const struct facts *facts = ready->facts;
-    if (facts->database_warnings == NULL || facts->for_http) {
-        return;
-    }
-    for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
-        const struct database_warnings *warnings =
-            facts->database_warnings(facts->readings_context, ready->service, database, r);
-        for (uint32_t i = 0; warnings != NULL && i < warnings->count; i++) {
-            ready_warn(ready, "database set-up", "no warning", "%s in %s: %s",
-                       facts->state->spec.services[ready->service].databases[database].name,
-                       region_name(facts->state, r), warnings->each[i]);
-        }
+    char text[CONCERN_TEXT_SIZE];
+    for (uint32_t i = 0; database_say_warning(ready->facts, ready->service, database, i, text);
+         i++) {
+        ready_warn(ready, "database set-up", "no warning", "%s", text);
     }
 }
 
@@ -120,6 +122,7 @@ void ready_add_databases(struct ready *ready) {
         struct database_view view;
         facts_view_database(ready->facts, ready->service, d, &view);
         add_destination(ready, d, &view);
+        add_switchover(ready, d, &view);
         add_readers(ready, d, &view);
         add_programs_warnings(ready, d);
         add_limits(ready, &spec->databases[d]);

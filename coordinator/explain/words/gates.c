@@ -66,10 +66,11 @@ static const char *gate_value_words(enum gate gate, const struct gate_reading *r
                : value > reading->limit              ? "no room (max_active)"
                                                      : "a record has no value for it";
     case GATE_TARGET_HEALTHY:
-        return value == GATE_TARGET_WAS_DOWN  ? "up again for less than confirm"
-               : value == GATE_TARGET_IS_COLD ? "cold: probed when it is raised"
-               : value == GATE_TARGET_IS_NONE ? "no destination"
-                                              : NULL;
+        return value == GATE_TARGET_WAS_DOWN           ? "up again for less than confirm"
+               : value == GATE_TARGET_IS_COLD          ? "cold: probed when it is raised"
+               : value == GATE_TARGET_AWAITS_PROMOTION ? "down until it is promoted"
+               : value == GATE_TARGET_IS_NONE          ? "no destination"
+                                                       : NULL;
     case GATE_MONGO_MEMBER:
         return passes ? "one" : "none";
     case GATE_MONGO_ELECTION:

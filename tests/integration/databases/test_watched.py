@@ -142,7 +142,7 @@ def test_an_examination_that_fails_isnt_repeated_at_once(group):
     assert count("examined") <= 9
 
 
-def test_a_programs_warnings_appear_in_ready_and_block_nothing(group):
+def test_a_programs_warnings_appear_in_ready_and_previews_and_block_nothing(group):
     write_scripts(group, west="""case $NOCTUA_KEYS in *warnings*)
         more=", \\"warnings\\": [\\"$NOCTUA_CONFIRM_MS is short\\"]";; esac
                   echo "{\\"role\\": \\"standby\\", \\"position\\": 7$more}" """)
@@ -153,6 +153,37 @@ def test_a_programs_warnings_appear_in_ready_and_block_nothing(group):
     rows = group.ask("ready", "nocturnal", check=False)["rows"]
     assert [row["result"] for row in rows if row["what"].startswith("database")].count("FAIL") == 0
     assert "is short" not in group.wait_for_leader().get("/services/nocturnal")[1]
+    for kind in ("switchover", "failover"):
+        assert warning in group.ctl(kind, "nocturnal", "--to", WEST, "--dry-run").stdout
+
+
+def test_an_obstacle_to_a_switchover_refuses_only_the_switchover(group):
+    write_scripts(group, east=PRIMARY.replace("}", ', "switchover_obstacle": "stop the feed"}'))
+    wait_for_row(group, EAST, lambda row: row["trouble"] == "no switchover: stop the feed")
+    cause = f"ledger in {EAST} allows no switchover (stop the feed)"
+
+    def is_refused():
+        done = group.ctl("switchover", "nocturnal", "--to", WEST, "--dry-run", check=False)
+        return done.returncode == 3 and cause in " ".join(done.stdout.split())
+
+    noctua.wait_until(is_refused, 40, "the switchover is refused with its cause")
+    rows = group.ask("ready", "nocturnal", check=False)["rows"]
+    assert [(row["value"], row["result"]) for row in rows if row["what"] == "switchover"] == [(cause, "warning")]
+    assert "stop the feed" not in group.wait_for_leader().get("/services/nocturnal")[1]
+    group.ctl("failover", "nocturnal", "--to", WEST, "--dry-run")
+
+
+@pytest.mark.slow
+def test_a_standby_that_needs_its_primary_gets_the_users_after_its_promotion(group, world):
+    write_scripts(group, west=STANDBY.replace("}", ', "needs_primary": true}'), primary=PRIMARY, east="exit 1",
+                  promote=f"cp primary {WEST}")
+    wait_for_row(group, EAST, lambda row: row["role"] == "unknown")
+    world.region(EAST, "refuse")
+    world.region(WEST, "refuse")
+    wait_for_row(group, WEST, lambda row: row["role"] == "primary")
+    assert world.dig() == [noctua.ADDRESSES[EAST]]
+    world.region(WEST, "up")
+    assert group.wait_for_end()["result"] == "done" and world.dig() == [noctua.ADDRESSES[WEST]]
 
 
 @pytest.mark.slow

@@ -179,7 +179,7 @@ TEST(the_largest_report_fits) {
         struct database_reading *reading =
             &report->opinions[i % SERVICE_MAX][i / SERVICE_MAX].databases[0];
         *reading = (struct database_reading){
-            DATABASE_STANDBY, UINT32_MAX,  TIME_MAX_MS, UINT16_MAX, true, true,
+            DATABASE_STANDBY, UINT32_MAX,  TIME_MAX_MS, UINT16_MAX, true, true, true, true,
             TIME_MAX_MS,      TIME_MAX_MS, TIME_MAX_MS, ""};
         memset(reading->obstacle, 'x', DATABASE_OBSTACLE_SIZE - 1);
     }

@@ -320,6 +320,120 @@ TEST(test_a_one_way_primary_hands_over_to_nobody) {
     assert_true(database_find_in_view(&view, EAST).can_hand_over);
 }
 
+TEST(test_an_obstacle_to_a_switchover_blocks_only_that, PLAY) {
+    for (uint32_t region = EAST; region <= WEST; region++) {
+        struct group *group = open_with(0);
+        (void)TEXT_COPY(group->database[region].obstacle, "a consumer blocks the shutdown");
+        group->database[region].blocks_only_switchovers = true;
+        assert_int_equal(order(group, EXECUTION_SWITCHOVER, 0), CORE_GATE);
+        play_failover(group);
+        assert_int_equal(group_execution(group)->to, WEST);
+    }
+}
+
+TEST(test_a_primary_that_could_not_be_promoted_again_does_not_hand_over, PLAY) {
+    struct group *group = open_with(0);
+    (void)TEXT_COPY(group->database[EAST].obstacle, "paused");
+    assert_int_equal(order(group, EXECUTION_SWITCHOVER, 0), CORE_GATE);
+    assert_int_equal(order(group, EXECUTION_FAILOVER, 0), CORE_OK);
+}
+
+TEST(test_a_switchover_may_follow_a_primary_that_allows_none, PLAY) {
+    struct group *group = open_with(0);
+    group->database[EAST] = standby;
+    group->database[WEST] = primary;
+    (void)TEXT_COPY(group->database[WEST].obstacle, "a consumer blocks the shutdown");
+    group->database[WEST].blocks_only_switchovers = true;
+    assert_int_equal(order(group, EXECUTION_SWITCHOVER, 0), CORE_OK);
+}
+
+TEST(test_a_group_with_older_nodes_gets_readings_that_they_understand, PLAY) {
+    struct group *group = open_with(0);
+    struct database_reading full = {.needs_primary = true};
+    memset(full.obstacle, 'x', DATABASE_OBSTACLE_SIZE - 1);
+    struct database_reading limited = full;
+    limited.blocks_only_switchovers = true;
+    database_fit_to_level(group->state, &limited);
+    assert_true(limited.blocks_only_switchovers && limited.needs_primary);
+    group->state->feature_level = 6;
+    database_fit_to_level(group->state, &limited);
+    database_fit_to_level(group->state, &full);
+    assert_false(limited.blocks_only_switchovers || limited.needs_primary);
+    assert_string_equal(limited.obstacle, "");
+    assert_int_equal(strlen(full.obstacle), 127);
+}
+
+/* --- a standby that answers no query without its primary --- */
+
+static struct group *fall_together(struct database_reading home, uint32_t west_earlier_s) {
+    struct group *group = open_with(0);
+    group->database[WEST].needs_primary = true;
+    play_vote(group, WEST, OPINION_DOWN);
+    assert_false(play_lead(group, west_earlier_s));
+    group->database[EAST] = home;
+    play_vote(group, EAST, OPINION_DOWN);
+    return group;
+}
+
+static void assert_users_follow_the_promotion(struct group *group) {
+    const struct run *run = play_begin_run(group);
+    assert_false(play_lead(group, 10 * CONFIRM_S));
+    play_finish_run(group, run);
+    group->database[WEST] = primary;
+    assert_false(play_lead(group, CONFIRM_S / 2));
+    assert_int_equal(group_service(group)->ruling.allowance, ALLOW_CUT_OVER);
+    play_vote(group, WEST, OPINION_UP);
+    assert_false(play_lead(group, 2));
+    play_assert_arrives(group, WEST);
+}
+
+TEST(test_a_standby_that_fell_with_its_primary_is_promoted_before_it_gets_users, PLAY) {
+    struct group *group = fall_together(unknown, 5);
+    assert_true(play_lead(group, CONFIRM_S + 5));
+    assert_users_follow_the_promotion(group);
+}
+
+TEST(test_a_person_needs_to_skip_nothing_for_such_a_standby, PLAY) {
+    struct group *group = fall_together(unknown, 5);
+    group->state->spec.services[0].mode = MODE_OBSERVE;
+    assert_false(play_lead(group, 3 * CONFIRM_S));
+    struct command *move = group_new_move(group, "us-west-2", EXECUTION_FAILOVER, 0);
+    assert_int_equal(group_do(group, group_copy_command(move)), CORE_GATE);
+    assert_int_equal(
+        policy_read_gates(group->state, &group->input, 0, WEST, false, 0, NULL, move->move.gates),
+        0);
+    assert_int_equal(group_do(group, move), CORE_OK);
+    assert_users_follow_the_promotion(group);
+}
+
+TEST(test_a_primary_whose_death_is_read_late_still_explains_the_standbys_outage, PLAY) {
+    struct group *group = fall_together(primary, 5);
+    assert_false(play_lead(group, 4 * CONFIRM_S)); /* one cause may have stopped both regions */
+    group->database[EAST] = unknown;
+    assert_true(play_lead(group, 10));
+}
+
+TEST(test_a_standby_that_was_dead_before_its_primary_is_not_promoted, PLAY) {
+    assert_false(play_lead(fall_together(unknown, 2 * CONFIRM_S), 4 * CONFIRM_S));
+}
+
+TEST(test_a_standby_that_needs_no_primary_is_not_promoted_while_it_is_down, PLAY) {
+    struct group *group = fall_together(unknown, 5);
+    group->database[WEST].needs_primary = false;
+    assert_false(play_lead(group, 4 * CONFIRM_S));
+}
+
+TEST(test_a_region_that_is_up_outranks_one_that_awaits_its_promotion, PLAY) {
+    struct group *group = open_with(WITH_MORE_REGIONS);
+    group->database[NORTH] = standby;
+    group->database[WEST].needs_primary = true;
+    group->database[EAST] = unknown;
+    play_vote(group, WEST, OPINION_DOWN);
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_true(play_lead(group, CONFIRM_S + 5));
+    assert_int_equal(group_execution(group)->to, NORTH);
+}
+
 static enum reason reason_after_errors_in_the_west(bool was_down) {
     struct group *group = open_with(0);
     play_order(group, EXECUTION_SWITCHOVER, WEST);

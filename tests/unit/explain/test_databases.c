@@ -42,6 +42,15 @@ TEST(test_a_refusal_names_the_database_and_the_cause, SHOWN) {
         {{.role = DATABASE_PRIMARY},
          standby,
          "the primary of ledger in us-east-1 doesn't list us-west-2 as a follower"},
+        {{.role = DATABASE_PRIMARY, .followers = 1u << WEST, .obstacle = "paused"},
+         standby,
+         "ledger in us-east-1 allows no switchover (paused)"},
+        {primary,
+         {.role = DATABASE_STANDBY,
+          .has_lag = true,
+          .blocks_only_switchovers = true,
+          .obstacle = "w2 has diverged"},
+         "ledger in us-west-2 allows no switchover (w2 has diverged)"},
     };
     watch_ledger();
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {

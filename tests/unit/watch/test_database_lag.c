@@ -85,7 +85,7 @@ TEST(test_wrong_output_is_named, HISTORY) {
                          ERROR_PROTOCOL);
         assert_non_null(strstr(error.message, wrong[i][1]));
     }
-    answer(WEST, "{\"role\": \"changing\", \"obstacle\": \"two\\nlines %0150d\"}", 0);
+    answer(WEST, "{\"role\": \"changing\", \"obstacle\": \"two\\nlines %0200d\"}", 0);
     struct database_reading reading = database_history_read(&history, WEST);
     assert_null(strchr(reading.obstacle, '\n'));
     assert_int_equal(strlen(reading.obstacle), DATABASE_OBSTACLE_SIZE - 1);
@@ -178,6 +178,18 @@ TEST(test_a_lag_that_was_measured_earlier_is_that_much_older, HISTORY) {
     assert_true(database_history_read(&history, EAST).is_one_way);
     answer(WEST, BY_ITSELF, 0);
     assert_int_equal(database_history_read(&history, WEST).lag_age_ms, 0);
+}
+
+TEST(test_an_obstacle_to_every_move_outweighs_one_to_a_switchover, HISTORY) {
+    answer(WEST,
+           "{\"role\": \"standby\", \"switchover_obstacle\": \"a\", \"needs_primary\": true}");
+    struct database_reading reading = database_history_read(&history, WEST);
+    assert_string_equal(reading.obstacle, "a");
+    assert_true(reading.needs_primary && !database_has_obstacle(&reading));
+    answer(WEST, "{\"role\": \"standby\", \"obstacle\": \"b\", \"switchover_obstacle\": \"a\"}");
+    reading = database_history_read(&history, WEST);
+    assert_string_equal(reading.obstacle, "b");
+    assert_true(database_has_obstacle(&reading));
 }
 
 TEST(test_the_age_stands_still_while_the_source_is_voted_down, HISTORY) {

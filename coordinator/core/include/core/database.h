@@ -9,7 +9,7 @@
 
 #include "core/gate.h"
 
-#define DATABASE_OBSTACLE_SIZE 128
+#define DATABASE_OBSTACLE_SIZE 192
 
 /* The roles from DATABASE_CHANGING on are the database's own answers. */
 enum database_role {
@@ -29,13 +29,17 @@ struct database_reading {
     uint32_t followers; /* for a primary, a bitmask of the regions that stream from it */
     /* A promotion can't stop this primary first, or be reversed, so no switchover is possible. */
     bool is_one_way;
+    /* This standby may answer no query while its primary is down. */
+    bool needs_primary;
+    bool blocks_only_switchovers; /* says what `obstacle` means */
     /* How far the region is behind the database that has the service's latest writes, and how old
      * that measurement is. A failed reading leaves the last measurement in place. */
     bool has_lag;
     uint64_t lag_ms, lag_age_ms;
     /* The same age by a clock that never stands still, so that it compares between nodes. */
     uint64_t lag_since_ms;
-    /* Why a promotion would fail, or why the role is unknown. This is text from another system. */
+    /* Why a promotion or a switchover would fail, or why the role is unknown. This is text from
+     * another system. */
     char obstacle[DATABASE_OBSTACLE_SIZE];
 };
 
@@ -60,8 +64,8 @@ struct database_view {
 struct database_finding {
     enum database_role role;
     bool has_obstacle;
-    /* Exactly one region is read as primary, and it is the destination, or lists it as follower and
-     * isn't one-way. */
+    /* Exactly one region is read as primary. It is the destination, or it lists the destination as
+     * a follower, isn't one-way, and database_find_switchover_obstacle finds nothing. */
     bool can_hand_over;
     uint64_t lag_ms, lag_age_ms; /* UINT64_MAX if unknown */
 };
@@ -71,6 +75,11 @@ struct policy_input;
 
 static inline bool database_answers(enum database_role role) {
     return role >= DATABASE_CHANGING;
+}
+
+/* Whether the reading names an obstacle to every move to its region. */
+static inline bool database_has_obstacle(const struct database_reading *reading) {
+    return reading->obstacle[0] != '\0' && !reading->blocks_only_switchovers;
 }
 
 static inline bool database_can_be_promoted(const struct database_finding *finding) {
@@ -85,8 +94,16 @@ static inline uint64_t database_loss_ms(const struct gate_reading *lag) {
 
 const char *database_role_text(enum database_role role);
 
+/* Takes out of a reading what older nodes of the group couldn't read in a report. The text may then
+ * end within a character. */
+void database_fit_to_level(const struct state *state, struct database_reading *reading);
+
 void database_merge_view(const struct state *state, const struct policy_input *input,
                          uint32_t service, uint32_t database, struct database_view *ret);
+
+/* Returns the region whose obstacle closes the gate database_source for a switchover to `to`, or
+ * NONE_INDEX. Every obstacle of the primary counts, because a failed switchover must be undone. */
+uint32_t database_find_switchover_obstacle(const struct database_view *view, uint32_t to);
 
 /* `to` may be NONE_INDEX. */
 struct database_finding database_find_in_view(const struct database_view *view, uint32_t to);

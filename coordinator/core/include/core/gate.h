@@ -69,7 +69,7 @@
       "the service has moved too often", \
       "it has moved too often", GATE_TOO_SOON) \
     X(TARGET_HEALTHY, "target_healthy", true, VOTES, \
-      "enough regions see the destination up, or it is a cold standby, which the move scales up and probes first; for an automatic move, a destination that was down has been up for `confirm`; for a move because of `errors`, the destination is clearly better", \
+      "enough regions see the destination up, or it is a cold standby, which the move scales up and probes first, or its database needs the dead primary to answer queries; for an automatic move, a destination that was down has been up for `confirm`; for a move because of `errors`, the destination is clearly better", \
       "the destination isn't healthy", \
       "the next region is not healthy", GATE_NO_REGION) \
     X(TARGET_MAINTENANCE, "target_maintenance", true, NONE, \
@@ -129,7 +129,7 @@
       "a database in the destination can't be promoted", \
       "a database can't take over", GATE_UNSAFE_DATABASE) \
     X(DATABASE_SOURCE, "database_source", true, COUNT, \
-      "each of `databases` has one primary, which is the switchover's destination or lists it as a follower and isn't `one_way`. It can't be skipped; wait, or use a failover", \
+      "each of `databases` has one primary, which is the switchover's destination or lists it as a follower and isn't `one_way`, and its program names no obstacle to a switchover. It can't be skipped", \
       "a database's primary can't hand over", \
       NULL, GATE_UNSAFE_DATABASE)
 /* clang-format on */
@@ -171,6 +171,10 @@ static_assert(GATE_COUNT <= 32, "gates are bits of a uint32_t");
 
 /* The gate target_healthy fails with this value if no region can take the service. */
 #define GATE_TARGET_IS_NONE (UINT64_MAX - 2)
+
+/* The gate target_healthy passes with this value if the destination's checks can't pass before its
+ * database is promoted (service_databases_await_promotion). */
+#define GATE_TARGET_AWAITS_PROMOTION (UINT64_MAX - 3)
 
 /* The gate mongo_config fails with this value if the only members that answer are those that a
  * forced reconfiguration left out of the replica set. */

@@ -37,6 +37,9 @@ struct region_facts {
      * move would wait for it without the lease. */
     bool is_far_behind;
     bool is_changing; /* a watched database in the region is read as `changing` */
+    /* `needs_primary`: a watched database in the region may answer no query while its primary is
+     * down. `awaits_promotion`: that explains why the region is voted down now. */
+    bool needs_primary, awaits_promotion;
     uint32_t errors_percent;
 };
 

@@ -17,6 +17,7 @@ struct database_in_region {
     uint64_t began_index; /* as in struct database_reading; 0 for the replica set */
     /* The region has no member that could become primary, doesn't answer, or names an obstacle. */
     bool has_obstacle;
+    bool needs_primary; /* as in struct database_reading */
     /* The gate replication_lag, as this database alone would set it for a move to the region. */
     struct gate_reading lag;
 };
@@ -46,6 +47,14 @@ bool service_databases_have_died(const struct service_databases *databases, uint
 /* Whether a watched database in the region can't be read at all, so that it may be dead or only cut
  * off. */
 bool service_databases_are_silent(const struct service_databases *databases, uint32_t region);
+/* Whether a watched database in the region may answer no query while its primary is down. */
+bool service_databases_need_primary(const struct service_databases *databases, uint32_t region);
+/* Whether the region is voted down, and only a promotion is needed to bring it back, as far as
+ * Noctua can tell: the region fell together with the users' region, its nodes report, and one of
+ * its databases needs a primary that no node reads. A failover may then lead there. */
+bool service_databases_await_promotion(const struct service_databases *databases,
+                                       const struct state *state, uint32_t service,
+                                       uint32_t region);
 /* Returns the span of the watched databases' writes that a promotion of the region would lose now,
  * or UINT64_MAX if a lag is unknown. */
 uint64_t service_databases_loss_ms(const struct service_databases *databases, uint32_t region);

@@ -16,6 +16,17 @@ void database_say_role(const struct facts *facts, uint32_t service, uint32_t dat
                        uint32_t region, const struct database_reading *reading,
                        char text[CONCERN_TEXT_SIZE]);
 
+/* Returns false unless the database's program names an obstacle to a switchover to `to`. Otherwise
+ * appends a text such as "ledger in us-east-1 allows no switchover (Patroni is paused)". */
+bool database_say_switchover_obstacle(const struct facts *facts, uint32_t service,
+                                      uint32_t database, const struct database_view *view,
+                                      uint32_t to, char text[CONCERN_TEXT_SIZE]);
+
+/* Writes one of the warnings that the database's program has printed on this node, in any region.
+ * They count from 0. Returns false if there is no such warning, and always for the HTTP port. */
+bool database_say_warning(const struct facts *facts, uint32_t service, uint32_t database,
+                          uint32_t number, char text[CONCERN_TEXT_SIZE]);
+
 /* Looks for a database that fails one of the `failing` gates of a move to `to`, for another reason
  * than a slow standby. If there is one, appends the cause and returns true. */
 bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_t to,
