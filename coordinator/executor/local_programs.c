@@ -14,6 +14,9 @@
 #include "base/shell_words.h"
 #include "base/text.h"
 #include "core/before_switch.h"
+#include "core/move.h"
+#include "core/standing.h"
+#include "core/steady.h"
 #include "executor/runs.h"
 #include "program/program.h"
 #include "program_errands.h"
@@ -109,6 +112,23 @@ static const char *move_kind_of(const struct state *state, const struct run *run
     return run->scheduled && text_equal(run->actor, "after") ? last_move_kind(state, run) : "";
 }
 
+/* A program may give up the writes of a region that is listed as dead. A region keeps its standing
+ * while votes are missing, and a node that is cut off keeps old votes, so neither counts. */
+static void describe_move(const struct local_programs *programs, const struct run *run,
+                          struct errand *errand) {
+    const struct state *state = programs->state;
+    uint32_t service = state_find_service(state, run->service);
+    errand->is_of_move = true;
+    (void)TEXT_COPY(errand->users_region,
+                    region_name(state, move_users_region(&state->services[service])));
+    for (uint32_t r = 0; programs->is_current && r < state->spec.region_count; r++) {
+        if (standing_of(state, service, r) == STANDING_DEAD &&
+            steady_is_voted_down(state, service, r)) {
+            (void)TEXT_APPEND(errand->dead_regions, "%s\n", region_name(state, r));
+        }
+    }
+}
+
 /* Starts the program of the current step of state->runs[place], if that is up to this process, and
  * reads what has become of the program. */
 static void follow_program(struct local_programs *programs, uint32_t place,
@@ -130,8 +150,11 @@ static void follow_program(struct local_programs *programs, uint32_t place,
     run_step_eid(run, state->incarnation, errand->id);
     /* This can't fail: state_apply has checked that the command fits. */
     (void)run_step_text(run, run->step, errand->command);
+    (void)TEXT_COPY(errand->service, run->service);
+    if (run_is_before_switch(run)) {
+        describe_move(programs, run, errand);
+    }
     if (starts) {
-        (void)TEXT_COPY(errand->service, run->service);
         /* A person's run may go on after the service has moved to the region that it was to leave.
          */
         const char *left = text_equal(run->from, step->region) ? "" : run->from;

@@ -37,6 +37,7 @@ static enum error_code launch_program(const struct errands *errands, const struc
         .from = errand->from,
         .to = errand->to,
         .move_kind = errand->move_kind,
+        .users_region = errand->is_of_move ? errand->users_region : NULL,
         .epoch = errand->epoch,
         .timeout_ms = (uint32_t)errand->step.what.timeout_ms,
         .uses_proxy = errands->config->programs_use_proxy,
@@ -140,6 +141,9 @@ void errands_carry_out(struct errands *errands) {
         errands->records_since = program_records_since(errands->config->data, errands->boot);
     }
     STAILQ_FOREACH(errand, &errands->list, link) {
+        if (errand->is_of_move) {
+            program_tell_dead_regions(errands->config->data, errand->service, errand->dead_regions);
+        }
         if (errand->kind == ERRAND_START) {
             start_program(errands, errand);
         }

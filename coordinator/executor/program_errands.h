@@ -30,9 +30,14 @@ struct errand {
     /* For ERRAND_START and ERRAND_LOOK: */
     struct run_step step;
     char command[RUN_TEXT_SIZE];
-    /* For ERRAND_START only: the service and the move for which the program runs. The fields are
-     * passed on in struct program_request. */
-    char service[NAME_SIZE], from[NAME_SIZE], to[NAME_SIZE];
+    char service[NAME_SIZE];
+    /* Whether the program belongs to a move's `before_switch`. Only such a program learns the
+     * users' region, and the regions that are dead, one on each line. */
+    bool is_of_move;
+    char users_region[NAME_SIZE], dead_regions[REGION_MAX * NAME_SIZE + 1];
+    /* For ERRAND_START only: the move for which the program runs. The fields are passed on in
+     * struct program_request. */
+    char from[NAME_SIZE], to[NAME_SIZE];
     const char *move_kind; /* a static string, so it needn't be copied */
     uint64_t epoch;
     /* Set by the main loop if the program must no longer be started. */

@@ -146,6 +146,12 @@ void node_lead(struct noctuad *node, bool leads, uint64_t term) {
 
 static void on_report_timer(uv_timer_t *timer);
 
+static bool hears_leader(const struct noctuad *node, const struct replica_status *status) {
+    constexpr uint64_t silent_ms = 3000;
+    return status->caught_up &&
+           clock_boottime_ms(node->programs.clock) < status->quorum_contact_ms + silent_ms;
+}
+
 static void act_and_report(struct noctuad *node) {
     struct replica_status status;
     if (node->stopping) {
@@ -159,6 +165,7 @@ static void act_and_report(struct noctuad *node) {
     /* 1. Start the runbook programs that the log assigns to this node, and stop those whose steps
      * were given up. This must precede every report to the leader, because a report gives the state
      * of each such program. */
+    node->programs.is_current = hears_leader(node, &status);
     local_programs_run(&node->programs);
     if (local_programs_hold_report(&node->programs)) {
         return;

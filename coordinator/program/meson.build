@@ -3,6 +3,7 @@ program_dep = declare_dependency(
     'program',
     'command.c',
     'content.c',
+    'dead_regions.c',
     'head.c',
     'output.c',
     'processes.c',

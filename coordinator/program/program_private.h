@@ -24,6 +24,9 @@ enum error_code command_read(const char *programs, const char *text, struct comm
 enum error_code content_check(const char *path, struct error *error);
 bool path_is_on_noexec_mount(const char *path);
 
+/* dead_regions.c: the value of NOCTUA_DEAD_REGIONS_FILE. Returns false if it can't be found. */
+bool dead_regions_path(char path[PATH_MAX], const char *data, const char *service);
+
 /* head.c: what the first bytes of a program say that it needs. Each text may be empty. */
 #define PROGRAM_HEAD_BYTES 4096
 #define PROGRAM_HEAD_TEXT_SIZE 256

@@ -35,7 +35,7 @@ static const char *const of_the_proxy[] = {"HTTPS_PROXY", "https_proxy", "HTTP_P
                                            "NO_PROXY",    "no_proxy",    "AWS_CA_BUNDLE"};
 #define INHERITED_MAX                                                                              \
     (ARRAY_LENGTH(basics) + ARRAY_LENGTH(of_the_role) + 1 + ARRAY_LENGTH(of_the_proxy))
-enum { OWN_COUNT = 8, VARIABLE_SIZE = 32 + EID_SIZE };
+enum { OWN_COUNT = 10, VARIABLE_SIZE = 32 + PATH_MAX };
 
 struct environment {
     char own[OWN_COUNT][VARIABLE_SIZE];
@@ -67,7 +67,9 @@ static void inherit(struct environment *environment, const char *const *names, s
 
 /* Returns false if one of the request's values is too long. */
 static bool make_environment(const struct program_request *request, struct environment *ret) {
-    char epoch[32], confirm[32];
+    char epoch[32], confirm[32], dead[PATH_MAX];
+    bool has_dead =
+        request->users_region != NULL && dead_regions_path(dead, request->data, request->service);
     (void)snprintf(confirm, sizeof confirm, "%" PRIu64, request->confirm_ms);
     (void)snprintf(epoch, sizeof epoch, "%" PRIu64, request->epoch);
     const struct {
@@ -78,11 +80,16 @@ static bool make_environment(const struct program_request *request, struct envir
                         {"NOCTUA_TO", request->to},
                         {"NOCTUA_MOVE_KIND", request->move_kind},
                         {"NOCTUA_EPOCH", epoch},
+                        {"NOCTUA_USERS_REGION", request->users_region},
+                        {"NOCTUA_DEAD_REGIONS_FILE", has_dead ? dead : NULL},
                         {"NOCTUA_KEYS", request->keys},
                         {"NOCTUA_CONFIRM_MS", request->keys == NULL ? NULL : confirm}};
     ret->count = 0;
     bool fits = true;
-    for (size_t i = 0; i < OWN_COUNT && own[i].value != NULL; i++) {
+    for (size_t i = 0; i < OWN_COUNT; i++) {
+        if (own[i].value == NULL) {
+            continue;
+        }
         int length = snprintf(ret->own[i], VARIABLE_SIZE, "%s=%s", own[i].name, own[i].value);
         fits = fits && length > 0 && length < VARIABLE_SIZE;
         ret->all[ret->count++] = ret->own[i];

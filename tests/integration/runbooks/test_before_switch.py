@@ -2,6 +2,7 @@
 
 import datetime
 import json
+import pathlib
 import zoneinfo
 
 import noctua
@@ -26,6 +27,7 @@ SPEC = """      lease: 1s
 # It notes its start, waits while the file hold-NAME exists, and fails if fail-NAME does.
 PROGRAM = """#!/bin/sh
 echo "$1 $NOCTUA_FROM $NOCTUA_TO {node} ${{NOCTUA_MOVE_KIND-unset}}" >> {directory}/began
+echo "$NOCTUA_USERS_REGION $NOCTUA_DEAD_REGIONS_FILE" > {directory}/told
 while [ -e {directory}/hold-$1 ]; do sleep 0.1; done
 echo password hunter2
 [ ! -e {directory}/fail-$1 ]
@@ -81,6 +83,33 @@ def test_users_follow_the_runbook_though_the_leader_dies(group, world):
     assert [line[:3] for line in began(group)] == [[name, EAST, WEST] for name in ("promote", "sync", "verify")]
     assert "n1" not in [line[3] for line in began(group)[:2]], "n1 is in the failed region"
     assert [line[4] for line in began(group)] == ["failover"] * 3
+
+
+def test_a_running_program_learns_that_a_region_has_died_and_returned(group, world):
+    def told():
+        return (group.directory / "told").read_text().split() if (group.directory / "told").exists() else []
+
+    def wait_for_dead(text, why):
+        noctua.wait_until(lambda: dead.read_text() == text, 40, why)
+
+    serve(group, extra=SPEC.format(timeout="10m"))
+    (group.directory / "hold-promote").touch()
+    group.ctl("switchover", "nocturnal", "--to", WEST, "--yes")
+    users, path = noctua.wait_until(told, 40, "the runbook begins")
+    dead = pathlib.Path(path)
+    assert users == EAST and dead.read_text() == ""
+    written = dead.stat().st_mtime
+    noctua.wait_until(lambda: dead.stat().st_mtime > written + 2, 20, "the file stays fresh without news")
+    world.region(EAST, "refuse")
+    wait_for_dead(f"{EAST}\n", "the program is told of the death")
+    world.region(EAST, "up")
+    wait_for_dead("", "the program is told of the return")
+    world.region(EAST, "refuse")
+    wait_for_dead(f"{EAST}\n", "the program is told of the second death")
+    for node in group.nodes.values():
+        if node.name != began(group)[0][3]:
+            node.kill()
+    wait_for_dead("", "a node without a leader vouches for no vote")
 
 
 def test_the_http_port_shows_no_output_of_the_runbook(group, world):

@@ -269,6 +269,10 @@ enum error_code program_read_output(const char *data, const char *id, struct buf
     return error_set(error, ERROR_NOT_FOUND, "nobody here reads the output of %s", id);
 }
 
+void program_tell_dead_regions(const char *data, const char *service, const char *regions) {
+    (void)data, (void)service, (void)regions; /* no simulated program reads them */
+}
+
 enum error_code program_start(const struct program_request *request, struct error *error) {
     struct sim_node *node = sim_current();
     struct sim *sim = node->sim;

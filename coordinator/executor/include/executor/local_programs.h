@@ -30,6 +30,9 @@ struct local_programs {
     uint64_t node_id, boot;
     void (*on_news)(void *context); /* the node should report again */
     void *context;
+    /* The node has just heard from a leader, so `state` has the group's votes. The owner sets this
+     * before each call of local_programs_run. */
+    bool is_current;
 
     struct program_news steps[RUN_MAX];       /* indexed like state->runs */
     struct program_news stopped[SERVICE_MAX]; /* of each service's runbook `before_switch` */

@@ -39,6 +39,9 @@ struct program_request {
     /* The variables that hold secrets, each between spaces: " A B ". The program doesn't inherit
      * them, even if they belong to the AWS role or the proxy. May be NULL. */
     const char *secret_variables;
+    /* For a move's `before_switch`: NOCTUA_USERS_REGION. If it is NULL, neither that variable nor
+     * NOCTUA_DEAD_REGIONS_FILE is set. */
+    const char *users_region;
     /* For a query: NOCTUA_KEYS and NOCTUA_CONFIRM_MS. If `keys` is NULL, neither is set. */
     const char *keys;
     uint64_t confirm_ms;
@@ -61,6 +64,11 @@ enum error_code program_check(const char *programs, const char *command, struct 
  * This call syncs nothing. The runner syncs the record before it
  * starts the program. So if a power cut loses the record, the program had not begun. */
 enum error_code program_start(const struct program_request *request, struct error *error);
+
+/* Replaces the file NOCTUA_DEAD_REGIONS_FILE of the service's programs. `regions` has a name on
+ * each line. Programs distrust a file that is over 10 s old, so call this every second while one
+ * runs. If the file can't be written, it is removed. */
+void program_tell_dead_regions(const char *data, const char *service, const char *regions);
 
 enum program_state {
     PROGRAM_NONE,    /* never started here */
