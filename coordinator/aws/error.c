@@ -144,6 +144,11 @@ static void clean(long status, struct aws_error *error) {
     if (!text_is_utf8(error->code, strlen(error->code))) {
         error->code[0] = '\0';
     }
+    /* AWS's own message quotes the access key ID, and a malformed ID is often the secret key. */
+    if (text_equal(error->code, "IncompleteSignature")) {
+        (void)TEXT_COPY(error->message, "the access key ID may be malformed, or swapped with the "
+                                        "secret key");
+    }
     (void)text_clean(error->message);
     error->class = classify(status, error->code, error->message);
     /* The HTTP port shows only the code of an error. If the reply has none, the status takes its

@@ -1,5 +1,6 @@
 /* Parses and checks the command line of noctua-rds (config/rds_command.h). A node shows only the
- * first 90 characters of a program's error, so the messages are short. */
+ * first 90 characters of a program's error, so the messages are short. They quote no value,
+ * because a word in the wrong place may be an external ID or a key. */
 #include "config/rds_command.h"
 
 #include <ctype.h>
@@ -9,6 +10,7 @@
 #include "base/text.h"
 
 #define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyz0123456789-._"
+#define IAM_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+=,.@-"
 /* CloudWatch's newest value is assumed to be up to four minutes old. */
 #define LAG_AGE_LEAST_MS 300000
 /* A reading gives RDS 6 s, and CloudWatch 2.5 s. */
@@ -18,7 +20,12 @@
 
 /* --- parsing --- */
 
-static enum error_code read_name(const char *text, char ret[RDS_NAME_SIZE], struct error *error) {
+static bool has_only(const char *text, const char *characters) {
+    return text[0] != '\0' && text[strspn(text, characters)] == '\0';
+}
+
+static enum error_code read_name(const char *option, const char *text, char ret[RDS_NAME_SIZE],
+                                 struct error *error) {
     if (text_starts_with(text, "arn:")) {
         return error_set(error, ERROR_INVALID, "write only the name, which is the ARN's last part");
     }
@@ -26,20 +33,35 @@ static enum error_code read_name(const char *text, char ret[RDS_NAME_SIZE], stru
     for (char *at = ret; *at != '\0'; at++) {
         *at = (char)tolower((unsigned char)*at);
     }
-    if (!fits || ret[0] == '\0' || ret[strspn(ret, NAME_CHARACTERS)] != '\0') {
-        return error_set(error, ERROR_INVALID, "'%.40s' is no name of a cluster or instance", text);
+    if (!fits || !has_only(ret, NAME_CHARACTERS)) {
+        return error_set(error, ERROR_INVALID,
+                         "%s needs a name of letters, digits and hyphens, without quotes in it",
+                         option);
     }
     return ERROR_OK;
 }
 
-static enum error_code read_region(const char *text, size_t length, char ret[AWS_REGION_SIZE],
-                                   struct error *error) {
+/* `place` says where the text stands. */
+static enum error_code read_region(const char *place, const char *text, size_t length,
+                                   char ret[AWS_REGION_SIZE], struct error *error) {
     ret[0] = '\0';
     (void)text_append(ret, AWS_REGION_SIZE, "%.*s", (int)length, text);
     if (length >= AWS_REGION_SIZE || aws_partition_find(ret) == NULL) {
-        return error_set(error, ERROR_INVALID, "'%s' is no AWS region, such as us-east-1", ret);
+        return error_set(error, ERROR_INVALID, "%s is no AWS region, such as us-east-1", place);
     }
     return ERROR_OK;
+}
+
+/* A role's ARN is arn:PARTITION:iam::ACCOUNT:role/PATH/NAME. */
+static bool is_role(const char *text) {
+    const char *account = strstr(text, ":iam::");
+    if (!text_starts_with(text, "arn:aws") || account == NULL) {
+        return false;
+    }
+    account += strlen(":iam::");
+    const char *rest = account + strspn(account, "0123456789");
+    return rest - account == 12 && text_starts_with(rest, ":role/") &&
+           has_only(strrchr(rest, '/') + 1, IAM_CHARACTERS) && strchr(text, ' ') == NULL;
 }
 
 static enum error_code read_instance(const char *text, struct rds_command *command,
@@ -50,8 +72,9 @@ static enum error_code read_instance(const char *text, struct rds_command *comma
         return error_set(error, ERROR_INVALID,
                          "write --instance REGION=NAME, once for each region");
     }
-    if (read_region(text, (size_t)(name - text), instance.region, error) != ERROR_OK ||
-        read_name(name + 1, instance.name, error) != ERROR_OK) {
+    if (read_region("the text before `=` in --instance", text, (size_t)(name - text),
+                    instance.region, error) != ERROR_OK ||
+        read_name("--instance", name + 1, instance.name, error) != ERROR_OK) {
         return ERROR_INVALID;
     }
     if (rds_command_instance(command, instance.region) != NULL ||
@@ -70,35 +93,53 @@ static enum error_code read_option(const char *option, const char *value,
     }
     if (text_equal(option, "--global-cluster")) {
         return command->global_cluster[0] == '\0'
-                   ? read_name(value, command->global_cluster, error)
+                   ? read_name(option, value, command->global_cluster, error)
                    : error_set(error, ERROR_INVALID, "give each global cluster its own command");
     }
-    if (text_equal(option, "--role")) {
-        bool is_arn = text_starts_with(value, "arn:") && strstr(value, ":role/") != NULL;
-        return is_arn && TEXT_COPY(command->role, value)
-                   ? ERROR_OK
-                   : error_set(error, ERROR_INVALID, "--role needs the ARN of an IAM role");
+    bool is_of_role = text_equal(option, "--role");
+    if ((is_of_role ? command->role : command->external_id)[0] != '\0') {
+        return error_set(error, ERROR_INVALID, "give %s only once", option);
     }
-    if (text_equal(option, "--external-id")) {
-        return TEXT_COPY(command->external_id, value)
+    if (is_of_role) {
+        return is_role(value) && TEXT_COPY(command->role, value)
                    ? ERROR_OK
-                   : error_set(error, ERROR_INVALID, "--external-id has over %d characters",
-                               EXTERNAL_ID_SIZE - 1);
+                   : error_set(
+                         error, ERROR_INVALID,
+                         "--role needs the ARN of an IAM role: arn:aws:iam::ACCOUNT:role/NAME");
     }
-    return error_set(error, ERROR_INVALID,
-                     "'%.24s' is none of --global-cluster, --instance, --role, --external-id",
-                     option);
+    bool is_id = strlen(value) >= 2 && has_only(value, IAM_CHARACTERS ":/");
+    return is_id && TEXT_COPY(command->external_id, value)
+               ? ERROR_OK
+               : error_set(error, ERROR_INVALID,
+                           "--external-id needs 2 to %d letters, digits or signs of _+=,.@:/-",
+                           EXTERNAL_ID_SIZE - 1);
+}
+
+/* Returns the option that the word names, or NULL. */
+static const char *find_option(const char *word) {
+    static const char *const options[] = {"--global-cluster", "--instance", "--role",
+                                          "--external-id"};
+    for (size_t i = 0; i < ARRAY_LENGTH(options); i++) {
+        if (text_starts_with(word, options[i]) && strcspn(word, "=") == strlen(options[i])) {
+            return options[i];
+        }
+    }
+    return NULL;
 }
 
 /* Reads the option at words[*at], written as --name=value or as two words, and moves past it. */
 static enum error_code take_option(char *const *words, size_t count, size_t *at,
                                    struct rds_command *command, struct error *error) {
     const char *word = words[(*at)++];
-    size_t length = strcspn(word, "=");
-    char option[32] = "";
-    (void)TEXT_APPEND(option, "%.*s", (int)length, word);
-    if (word[length] == '=') {
-        return read_option(option, word + length + 1, command, error);
+    const char *option = find_option(word);
+    if (option == NULL) {
+        return error_set(error, ERROR_INVALID,
+                         "argument %zu is none of --global-cluster, --instance, --role, "
+                         "--external-id",
+                         *at);
+    }
+    if (word[strlen(option)] == '=') {
+        return read_option(option, word + strlen(option) + 1, command, error);
     }
     if (*at == count || text_starts_with(words[*at], "--")) {
         return error_set(error, ERROR_INVALID, "%s needs a value", option);
@@ -128,11 +169,14 @@ enum error_code rds_command_parse(char *const *words, size_t count, struct rds_c
     for (size_t at = 1; at < count && code == ERROR_OK;) {
         if (words[at][0] == '-') {
             code = take_option(words, count, &at, &command, error);
+        } else if (words[at][0] == '#') {
+            code = error_set(error, ERROR_INVALID, "put the comment outside the command's quotes");
         } else if (command.promotes || at + 1 < count) {
             code = error_set(error, ERROR_INVALID,
-                             "'%.32s' needs --global-cluster or --instance before it", words[at]);
+                             "argument %zu needs --global-cluster or --instance before it", at + 1);
         } else {
-            code = read_region(words[at], strlen(words[at]), command.region, error);
+            code = read_region("the last argument", words[at], strlen(words[at]), command.region,
+                               error);
             at++;
         }
     }

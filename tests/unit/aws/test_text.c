@@ -168,6 +168,14 @@ TEST(test_error_classes) {
     }
 }
 
+TEST(test_a_malformed_key_id_is_not_repeated) {
+    const char *body = ERROR_BODY("IncompleteSignature", "5 elements, got 'hunter2/x/20270109'");
+    struct aws_error error;
+    aws_error_read(400, body, strlen(body), &error);
+    assert_null(strstr(error.message, "hunter2"));
+    assert_non_null(strstr(error.message, "swapped"));
+}
+
 TEST(test_error_classes_in_json) {
     static const struct {
         long status;

@@ -4,6 +4,7 @@
 #include "config/rds_command.h"
 
 #define ORDERS "--global-cluster orders"
+#define ROLE " --role arn:aws:iam::111122223333:role/team/noctua"
 #define BOTH "--instance us-east-1=a --instance=us-west-2=b"
 
 static const char *doubt(const char *status, const char *promote, const char *age,
@@ -23,6 +24,9 @@ TEST(test_good_commands_get_no_warning) {
     assert_string_equal(
         doubt("rds status " ORDERS, "rds promote --global-cluster=Orders", "6m", "20m"), "");
     assert_string_equal(doubt("rds status " BOTH, "rds promote " BOTH, "6m", "20m"), "");
+    assert_string_equal(doubt("rds status --global-cluster \"orders\"" ROLE " --external-id a:b/c=",
+                              "rds promote " ORDERS ROLE " --external-id=a:b/c=", "6m", "20m"),
+                        "");
     assert_string_equal(doubt("rds.sh anything", "rds.sh promote", "30s", "1m"), "");
 }
 
@@ -36,13 +40,18 @@ TEST(test_each_mistake_is_named) {
         {"rds status " ORDERS " us-east-1", "without a region"},
         {"rds status --global-cluster", "needs a value"},
         {"rds status --global-cluster arn:aws:rds::1:global-cluster:orders", "only the name"},
-        {"rds status --global-cluster a/b", "no name of a cluster"},
+        {"rds status --global-cluster a/b", "--global-cluster needs a name"},
         {"rds status --cluster orders", "none of --global-cluster"},
         {"rds status --instance a", "REGION=NAME"},
         {"rds status --instance us-east-1=a", "add --instance us-west-2=NAME"},
         {"rds status " BOTH " " BOTH, "one --instance in each"},
         {"rds status " ORDERS " --role admin", "ARN of an IAM role"},
-        {"rds status " ORDERS " --external-id a", "needs --role"},
+        {"rds status " ORDERS " --role arn:aws:iam::1234:role/a", "ARN of an IAM role"},
+        {"rds status " ORDERS ROLE ROLE, "--role only once"},
+        {"rds status " ORDERS " --external-id ab", "needs --role"},
+        {"rds status " ORDERS ROLE " --external-id=", "--external-id needs 2 to"},
+        {"rds status " ORDERS ROLE " --external-id \"a b\"", "--external-id needs 2 to"},
+        {"rds status " ORDERS " #ours", "comment"},
         {"rds status --global-cluster other", "with the same options"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
@@ -60,4 +69,23 @@ TEST(test_each_mistake_is_named) {
     struct error said;
     assert_true(rds_command_doubt(spec, 0, 0, &said));
     assert_non_null(strstr(said.message, "timeout: 10s"));
+}
+
+TEST(test_no_message_repeats_what_may_be_a_secret) {
+    static const char *const commands[] = {
+        "rds status " ORDERS ROLE " --external-id my hunter2",
+        "rds promote " ORDERS ROLE " --external-id my hunter2",
+        "rds status " ORDERS ROLE " --external-idhunter2",
+        "rds status " ORDERS ROLE " --external-id 'hunter2!'",
+        "rds status " ORDERS " -phunter2",
+        "rds status " ORDERS " --role hunter2",
+        "rds status --global-cluster admin:hunter2@orders",
+        "rds status --instance hunter2=",
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(commands); i++) {
+        struct rds_command command;
+        struct error error;
+        assert_int_equal(rds_command_read(commands[i], &command, &error), ERROR_INVALID);
+        assert_null(strstr(error.message, "hunter2"));
+    }
 }
