@@ -4,10 +4,8 @@
 
 #include "promotion.h"
 
-/* Prints the JSON of a watched database (docs/topics/databases.md). `keys` is the value of
- * NOCTUA_KEYS, or "". */
-enum error_code rds_print_status(struct rds_api *api, const char *region, const char *keys,
-                                 struct error *error);
+/* Prints the JSON of a watched database (docs/topics/databases.md). */
+enum error_code rds_print_status(struct rds_api *api, const char *region, struct error *error);
 
 /* Returns when the region has the writer, or can't get it. Only the runbook's timeout bounds the
  * wait for an operation of AWS. `from` is the region that the move leaves, or NULL. */

@@ -10,8 +10,10 @@
 #include "aws/text.h"
 #include "aws/xml_document.h"
 #include "base/text.h"
+#include "health.h"
 
 #define LAG_VALUE_MAX 1e12
+#define RETENTION_MAX_DAYS 35
 
 struct item {
     const struct xml_document *document;
@@ -93,48 +95,129 @@ static void read_global_cluster(struct rds_facts *facts, struct item global) {
     copy_line(facts->engine, sizeof facts->engine, text_of(global, "Engine"));
     copy_line(facts->global_version, sizeof facts->global_version,
               text_of(global, "EngineVersion"));
-    facts->operation = read_operation(child(global, "FailoverState"));
+    copy_line(facts->database_name, sizeof facts->database_name, text_of(global, "DatabaseName"));
     for (struct item one = first_in(global, "GlobalClusterMembers"); one.node != NULL;
          one = next(one)) {
         const char *link = text_of(one, "SynchronizationStatus");
         struct rds_member member = {.is_writer = is_true(one, "IsWriter"),
                                     .is_connected =
-                                        link[0] == '\0' || text_equal(link, "connected")};
+                                        link[0] == '\0' || text_equal(link, "connected"),
+                                    .has_failed_to_resync = text_equal(link, "resync-failed")};
         if (read_arn(text_of(one, "DBClusterArn"), &member)) {
             add_member(facts, &member);
         }
     }
+    /* The global cluster's operations don't concern a cluster that has left it. */
+    const struct rds_member *own = rds_find_member(facts, facts->region);
+    if (own != NULL) {
+        (void)TEXT_COPY(facts->cluster, own->name);
+        facts->operation = read_operation(child(global, "FailoverState"));
+    }
+}
+
+static bool has_source(struct item cluster) {
+    return text_of(cluster, "ReplicationSourceIdentifier")[0] != '\0';
 }
 
 static void read_cluster(struct rds_facts *facts, struct item cluster) {
-    const struct rds_member *own = rds_find_member(facts, facts->region);
-    if (facts->is_found || own == NULL || !is_named(cluster, "DBClusterIdentifier", own->name)) {
+    if (facts->is_found || !is_named(cluster, "DBClusterIdentifier", facts->cluster)) {
         return;
     }
+    const struct rds_member *own = rds_find_member(facts, facts->region);
+    bool takes_writes = own == NULL || own->is_writer;
     facts->is_found = true;
     copy_line(facts->status, sizeof facts->status, text_of(cluster, "Status"));
     copy_line(facts->version, sizeof facts->version, text_of(cluster, "EngineVersion"));
     facts->has_pending_changes = first_in(cluster, "PendingModifiedValues").node != NULL;
+    facts->is_replica = facts->is_detached && has_source(cluster);
     for (struct item one = first_in(cluster, "DBClusterMembers"); one.node != NULL;
          one = next(one)) {
         facts->instance_count++;
-        if (is_true(one, "IsClusterWriter")) {
+        if (takes_writes && is_true(one, "IsClusterWriter")) {
             copy_line(facts->writer_instance, sizeof facts->writer_instance,
                       text_of(one, "DBInstanceIdentifier"));
         }
     }
 }
 
-/* A secondary may mark none of its instances as the writer. An available one then speaks for it. */
+/* AWS can make any instance of a secondary the writer, so the best one speaks for the cluster. */
 static void read_cluster_instance(struct rds_facts *facts, struct item instance) {
-    bool is_better = facts->writer_status[0] == '\0' ||
-                     text_equal(text_of(instance, "DBInstanceStatus"), "available");
+    const char *status = text_of(instance, "DBInstanceStatus");
+    bool is_better = facts->writer_status[0] == '\0' || text_equal(status, "available") ||
+                     rds_health_of(status) > rds_health_of(facts->writer_status);
     if (facts->writer_instance[0] == '\0'
             ? is_better
             : is_named(instance, "DBInstanceIdentifier", facts->writer_instance)) {
         facts->is_found = true;
-        copy_line(facts->writer_status, sizeof facts->writer_status,
-                  text_of(instance, "DBInstanceStatus"));
+        copy_line(facts->writer_status, sizeof facts->writer_status, status);
+    }
+}
+
+static void read_actions(struct item resource, struct rds_maintenance *maintenance) {
+    for (struct item one = first_in(resource, "PendingMaintenanceActionDetails"); one.node != NULL;
+         one = next(one)) {
+        maintenance->has_patch |= text_equal(text_of(one, "Action"), "system-update");
+        maintenance->is_scheduled |= text_equal(text_of(one, "OptInStatus"), "next-maintenance");
+    }
+}
+
+static void read_maintenance(struct rds_facts *facts, struct item resource) {
+    for (uint32_t i = 0; i < facts->member_count; i++) {
+        if (is_named(resource, "ResourceIdentifier", facts->members[i].arn)) {
+            facts->is_found = true;
+            read_actions(resource, &facts->members[i].maintenance);
+        }
+    }
+}
+
+/* --- detached clusters --- */
+
+static size_t count_shared(const char *a, const char *b) {
+    size_t count = 0;
+    while (a[count] != '\0' && a[count] == b[count]) {
+        count++;
+    }
+    return count;
+}
+
+static size_t find_likeness(const struct rds_facts *facts, const char *name) {
+    size_t likeness = count_shared(name, facts->command->global_cluster);
+    for (uint32_t i = 0; i < facts->member_count; i++) {
+        size_t shared = count_shared(name, facts->members[i].name);
+        likeness = shared > likeness ? shared : likeness;
+    }
+    return likeness;
+}
+
+static bool may_be_detached(const struct rds_facts *facts, struct item cluster) {
+    const char *database = text_of(cluster, "DatabaseName");
+    bool has_other_data = database[0] != '\0' && facts->database_name[0] != '\0' &&
+                          !text_equal(database, facts->database_name);
+    /* Just after the detachment, the cluster may still name its global cluster and its source. */
+    bool is_leaving = is_named(cluster, "GlobalClusterIdentifier", facts->command->global_cluster);
+    bool follows = has_source(cluster) && text_equal(text_of(cluster, "Status"), "available");
+    bool stands_alone = text_of(cluster, "GlobalClusterIdentifier")[0] == '\0' && !follows;
+    return is_named(cluster, "Engine", facts->engine) && !has_other_data &&
+           (is_leaving || stands_alone);
+}
+
+/* If there are too many candidates, those with the least likeness are dropped. */
+static void read_candidate(struct rds_facts *facts, struct item cluster) {
+    struct rds_candidate candidate;
+    if (!may_be_detached(facts, cluster)) {
+        return;
+    }
+    copy_line(candidate.name, sizeof candidate.name, text_of(cluster, "DBClusterIdentifier"));
+    candidate.likeness = find_likeness(facts, candidate.name);
+    for (uint32_t i = 0; i < facts->candidate_count; i++) {
+        if (candidate.likeness > facts->candidates[i].likeness) {
+            struct rds_candidate displaced = facts->candidates[i];
+            facts->candidates[i] = candidate;
+            candidate = displaced;
+        }
+    }
+    if (facts->candidate_count < RDS_CANDIDATE_MAX) {
+        facts->candidates[facts->candidate_count++] = candidate;
     }
 }
 
@@ -152,10 +235,13 @@ static void read_instance(struct rds_facts *facts, struct item instance) {
     copy_line(facts->status, sizeof facts->status, text_of(instance, "DBInstanceStatus"));
     (void)TEXT_COPY(facts->writer_status, facts->status);
     facts->is_replica = text_of(instance, "ReadReplicaSourceDBInstanceIdentifier")[0] != '\0';
-    facts->is_replicating = facts->is_replica;
+    facts->is_in_cluster = text_of(instance, "DBClusterIdentifier")[0] != '\0';
+    uint64_t days = 0;
+    (void)text_to_u64(text_of(instance, "BackupRetentionPeriod"), 0, RETENTION_MAX_DAYS, &days);
+    facts->retention_days = (uint32_t)days;
     for (struct item one = first_in(instance, "StatusInfos"); one.node != NULL; one = next(one)) {
         if (text_equal(text_of(one, "StatusType"), "read replication")) {
-            facts->is_replicating &= text_equal(text_of(one, "Status"), "replicating");
+            copy_line(facts->replication, sizeof facts->replication, text_of(one, "Status"));
         }
     }
     /* A replica in another region is listed by its ARN. Only the command's replicas count. */
@@ -195,9 +281,12 @@ static const struct {
 #define ACTION(name) name, name "Result"
     [RDS_PAGE_GLOBAL_CLUSTERS] = {ACTION("DescribeGlobalClusters"), "GlobalClusters",
                                   read_global_cluster},
+    [RDS_PAGE_CANDIDATES] = {ACTION("DescribeDBClusters"), "DBClusters", read_candidate},
     [RDS_PAGE_CLUSTERS] = {ACTION("DescribeDBClusters"), "DBClusters", read_cluster},
     [RDS_PAGE_CLUSTER_INSTANCES] = {ACTION("DescribeDBInstances"), "DBInstances",
                                     read_cluster_instance},
+    [RDS_PAGE_MAINTENANCE] = {ACTION("DescribePendingMaintenanceActions"),
+                              "PendingMaintenanceActions", read_maintenance},
     [RDS_PAGE_INSTANCES] = {ACTION("DescribeDBInstances"), "DBInstances", read_instance},
     [RDS_PAGE_METRIC] = {ACTION("GetMetricStatistics"), "Datapoints", read_point},
 #undef ACTION

@@ -11,11 +11,28 @@
 #define RDS_MARKER_SIZE 2048
 /* AWS allows a global cluster 11 members, and an instance 15 replicas. */
 #define RDS_MEMBER_MAX 32
+#define RDS_CANDIDATE_MAX 16
+
+/* What AWS plans for a cluster. */
+struct rds_maintenance {
+    bool is_read;
+    bool has_patch;    /* a newer patch level of the engine waits to be applied */
+    bool is_scheduled; /* somebody has ordered an action for the next maintenance window */
+};
 
 /* A cluster of a global cluster, or a read replica. */
 struct rds_member {
     char arn[RDS_ARN_SIZE], region[AWS_REGION_SIZE], name[RDS_NAME_SIZE];
-    bool is_writer, is_connected;
+    bool is_writer, is_connected, has_failed_to_resync;
+    /* Only the member's own region tells these two, so they are often unknown. */
+    char version[RDS_WORD_SIZE];
+    struct rds_maintenance maintenance;
+};
+
+/* A cluster that may have been detached from the global cluster. */
+struct rds_candidate {
+    char name[RDS_NAME_SIZE];
+    size_t likeness; /* how many first characters it shares with a name in the global cluster */
 };
 
 /* A switchover or failover of a global cluster. */
@@ -40,15 +57,27 @@ struct rds_facts {
     uint32_t member_count;
     struct rds_operation operation;
     char engine[RDS_WORD_SIZE], global_version[RDS_WORD_SIZE];
+    char database_name[RDS_NAME_SIZE];
+
+    /* The region's cluster. If that is no member, the caller chooses it from the candidates, which
+     * are ordered by falling likeness. */
+    char cluster[RDS_NAME_SIZE];
+    bool is_detached;
+    struct rds_candidate candidates[RDS_CANDIDATE_MAX];
+    uint32_t candidate_count;
 
     /* Of the region's cluster, or of its instance if the database has no global cluster. */
     char status[RDS_WORD_SIZE], version[RDS_WORD_SIZE];
     bool has_pending_changes;
     uint32_t instance_count;
-    /* The cluster's instance that takes the writes, if one is marked, and the status of that or the
+    /* The cluster's instance that takes the writes, if it has one, and the status of that or the
      * best instance. */
     char writer_instance[RDS_NAME_SIZE], writer_status[RDS_WORD_SIZE];
-    bool is_replica, is_replicating;
+    bool is_replica; /* also of a detached cluster that AWS hasn't promoted yet */
+    /* Only of an instance. */
+    bool is_in_cluster;
+    char replication[RDS_WORD_SIZE]; /* its status, or "" */
+    uint32_t retention_days;         /* of its backups; 0 if it has none */
 
     struct rds_lag lag;
 };
@@ -56,9 +85,11 @@ struct rds_facts {
 /* The kinds of pages, in the order in which they must be read. */
 enum rds_page {
     RDS_PAGE_GLOBAL_CLUSTERS,
+    RDS_PAGE_CANDIDATES, /* only if the region has no member */
     RDS_PAGE_CLUSTERS,
     RDS_PAGE_CLUSTER_INSTANCES,
-    RDS_PAGE_INSTANCES, /* instead of the three above */
+    RDS_PAGE_MAINTENANCE,
+    RDS_PAGE_INSTANCES, /* instead of all the above */
     RDS_PAGE_METRIC,
     RDS_PAGE_COUNT
 };
@@ -71,6 +102,10 @@ const char *rds_page_action(enum rds_page page);
 enum error_code rds_facts_add(struct rds_facts *facts, enum rds_page page, const char *body,
                               size_t size_bytes, char ret_marker[RDS_MARKER_SIZE],
                               struct error *error);
+
+static inline bool rds_is_global(const struct rds_facts *facts) {
+    return facts->command->global_cluster[0] != '\0';
+}
 
 /* These return NULL if there is no such member. */
 const struct rds_member *rds_find_member(const struct rds_facts *facts, const char *region);

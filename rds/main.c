@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "commands.h"
+#include "variables.h"
 
 enum { EXIT_FAILED = 1, EXIT_USAGE = 2 };
 
@@ -23,28 +24,25 @@ static const char help[] =
     "  --help, --version\n"
     "\n"
     "`promote` makes the region in NOCTUA_TO the primary. It lets AWS lose writes\n"
-    "only if NOCTUA_MOVE_KIND is `failover`, or is `undo` while the writer is down.\n"
+    "only if NOCTUA_MOVE_KIND is `failover`, or is `undo` while the writer is down\n"
+    "and Noctua votes its region dead.\n"
     "\n"
     "Exit status: 0 done, 1 failed, 2 wrong arguments.\n";
 
-static const char *variable(const char *name) {
-    const char *value = getenv(name);
-    return value == NULL ? "" : value;
-}
-
 /* Any run that no move has started gets the kind that loses nothing. */
 static enum rds_move find_move(void) {
-    const char *kind = variable("NOCTUA_MOVE_KIND");
+    const char *kind = rds_variable("NOCTUA_MOVE_KIND");
     return text_equal(kind, "failover") ? RDS_MOVE_FAILOVER
            : text_equal(kind, "undo")   ? RDS_MOVE_UNDO
                                         : RDS_MOVE_SWITCHOVER;
 }
 
-/* Returns NULL unless the move leaves another of the command's instances. */
+/* Returns NULL unless the move leaves another region that may have the database. */
 static const char *find_origin(const struct rds_command *command) {
-    const char *from = variable("NOCTUA_FROM");
-    return rds_command_instance(command, from) != NULL && !text_equal(from, command->region) ? from
-                                                                                             : NULL;
+    const char *from = rds_variable("NOCTUA_FROM");
+    bool may_have_it = command->instance_count > 0 ? rds_command_instance(command, from) != NULL
+                                                   : aws_partition_find(from) != NULL;
+    return may_have_it && !text_equal(from, command->region) ? from : NULL;
 }
 
 static enum error_code find_region(struct rds_command *command, struct error *error) {
@@ -53,11 +51,11 @@ static enum error_code find_region(struct rds_command *command, struct error *er
                    ? ERROR_OK
                    : error_set(error, ERROR_INVALID, "status needs a region as its last argument");
     }
-    if (text_equal(variable("NOCTUA_MOVE_KIND"), "try")) {
+    if (text_equal(rds_variable("NOCTUA_MOVE_KIND"), "try")) {
         return error_set(error, ERROR_INVALID,
                          "a try must not promote the database: remove this step");
     }
-    if (!TEXT_COPY(command->region, variable("NOCTUA_TO")) ||
+    if (!TEXT_COPY(command->region, rds_variable("NOCTUA_TO")) ||
         aws_partition_find(command->region) == NULL) {
         return error_set(error, ERROR_INVALID,
                          "promote needs an AWS region in NOCTUA_TO. Run it in `before_switch`");
@@ -87,10 +85,9 @@ int main(int argc, char **argv) {
     if (api == NULL) {
         return complain(&error, EXIT_FAILED);
     }
-    enum error_code code =
-        command.promotes
-            ? rds_promote(api, find_origin(&command), command.region, find_move(), &error)
-            : rds_print_status(api, command.region, variable("NOCTUA_KEYS"), &error);
+    enum error_code code = command.promotes ? rds_promote(api, find_origin(&command),
+                                                          command.region, find_move(), &error)
+                                            : rds_print_status(api, command.region, &error);
     rds_api_destroy(api);
     return code == ERROR_OK ? EXIT_SUCCESS : complain(&error, EXIT_FAILED);
 }

@@ -6,6 +6,7 @@
 #include "base/entropy.h"
 #include "base/text.h"
 #include "commands.h"
+#include "variables.h"
 
 #define READ_EVERY_MS 3000
 #define JITTER_MS 500
@@ -27,16 +28,23 @@ static struct rds_decision look(struct rds_api *api, const char *region,
                                 struct rds_promotion *promotion, struct rds_facts *there) {
     static struct rds_facts source; /* large */
     const struct rds_facts *read = read_region(api, region, promotion, there);
+    const char *writer = read == NULL ? NULL : rds_promotion_writer(promotion, read);
+    promotion->is_writer_dead = writer != NULL && rds_is_voted_dead(writer);
     const char *from = read == NULL ? NULL : rds_promotion_source(promotion, read);
     const struct rds_facts *of_source =
         from == NULL ? NULL : read_region(api, from, promotion, &source);
+    /* The reading of a silent region takes seconds, in which the vote may have ended. */
+    promotion->is_writer_dead = promotion->is_writer_dead && rds_is_voted_dead(writer);
     return rds_promotion_decide(promotion, read, of_source, clock_boottime_ms(&clock_system));
 }
 
 enum error_code rds_promote(struct rds_api *api, const char *from, const char *region,
                             enum rds_move move, struct error *error) {
     static struct rds_facts there;
-    struct rds_promotion promotion = {.move = move, .from = from};
+    struct rds_promotion promotion = {.move = move,
+                                      .from = from,
+                                      .leads_to_users =
+                                          text_equal(rds_variable("NOCTUA_USERS_REGION"), region)};
     struct rds_decision last = {.words = ""};
     for (;;) {
         struct rds_decision decision = look(api, region, &promotion, &there);

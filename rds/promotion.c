@@ -5,10 +5,13 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "engine.h"
+#include "obstacles.h"
 #include "role.h"
 
 /* Reads are assumed to show a request within the first time if it got no reply, and within the
- * second if AWS has accepted it. */
+ * second if AWS has accepted it. Giving up is worse than asking twice, so it waits for the second
+ * time in both cases. */
 #define STALE_MS 10000
 #define ACCEPTED_SHOWS_MS 60000
 /* Users may be without service during a switchover's runbook, so it doesn't wait for long. */
@@ -32,18 +35,16 @@ __attribute__((format(printf, 2, 3))) static struct rds_decision decision(enum r
     return made;
 }
 
-static struct rds_decision request(enum rds_change change, const char *at, const char *to) {
+static struct rds_decision request(struct rds_promotion *p, enum rds_change change, const char *at,
+                                   const char *to) {
     static const char *const words[] = {[RDS_SWITCH_OVER] = "switch over, without loss, to",
+                                        [RDS_TAKE_OVER] = "switch over, without loss, to",
                                         [RDS_FAIL_OVER] = "fail over to",
                                         [RDS_PROMOTE_REPLICA] = "promote the replica in"};
     struct rds_decision made = decision(RDS_SEND, "asking AWS to %s %s", words[change], to);
-    made.change = change;
+    made.change = p->change = change;
     made.at = at;
     return made;
-}
-
-static bool is_global(const struct rds_facts *facts) {
-    return facts->command->global_cluster[0] != '\0';
 }
 
 static bool may_be_stale(const struct rds_promotion *p, uint64_t now_ms) {
@@ -55,37 +56,57 @@ static void begin_timer(uint64_t *since_ms, uint64_t now_ms) {
     *since_ms = *since_ms == 0 ? now_ms : *since_ms;
 }
 
-/* A failover or an undo has no better choice than to keep trying. */
-static bool is_out_of_patience(const struct rds_promotion *p, uint64_t since_ms, uint64_t now_ms) {
-    return p->move == RDS_MOVE_SWITCHOVER && since_ms != 0 && now_ms >= since_ms + REFUSED_FOR_MS;
+/* Whether a failure is cheap, because Noctua then undoes the move, and the users get their writer
+ * back. A failover, an undo, and a switchover to where the users are have no better choice than to
+ * keep trying. */
+static bool may_give_up(const struct rds_promotion *p) {
+    return p->move == RDS_MOVE_SWITCHOVER && !p->leads_to_users;
+}
+
+static bool has_lasted(uint64_t since_ms, uint64_t duration_ms, uint64_t now_ms) {
+    return since_ms != 0 && now_ms >= since_ms + duration_ms;
+}
+
+/* Only a request at the end of the time shows that AWS still refuses. */
+static bool is_refused_for_long(const struct rds_promotion *p) {
+    return has_lasted(p->refused_since_ms, REFUSED_FOR_MS, p->last_refused_ms);
+}
+
+/* A silent API doesn't prove that the writer is down, and failing checks don't prove it either. So
+ * an undo needs both. */
+static bool may_lose_writes(const struct rds_promotion *p, uint64_t now_ms) {
+    return p->move == RDS_MOVE_FAILOVER || (p->move == RDS_MOVE_UNDO && p->is_writer_dead &&
+                                            has_lasted(p->source_down_ms, WRITER_DOWN_MS, now_ms));
 }
 
 /* --- the cases --- */
 
 static struct rds_decision without_reading(struct rds_promotion *p, uint64_t now_ms) {
-    if (!rds_may_pass(p->trouble.code)) {
+    /* If an operation may be running, a failure would only make Noctua work against it. */
+    bool is_idle = p->sent_ms == 0 && !p->has_seen_operation;
+    bool may_end = is_idle && may_give_up(p);
+    if (!rds_may_pass(p->trouble.code) && (may_end || !p->has_read)) {
         return decision(RDS_GIVE_UP, "%s", p->trouble.message);
     }
-    /* If an operation may be running, a failure would only make Noctua work against it. */
-    if (p->sent_ms == 0 && !p->has_seen_operation && p->trouble.code != ERROR_LIMIT) {
+    if (may_end && p->trouble.code != ERROR_LIMIT) {
         begin_timer(&p->unread_since_ms, now_ms);
     } else {
         p->unread_since_ms = 0;
     }
-    return decision(is_out_of_patience(p, p->unread_since_ms, now_ms) ? RDS_GIVE_UP : RDS_WAIT,
+    return decision(has_lasted(p->unread_since_ms, REFUSED_FOR_MS, now_ms) ? RDS_GIVE_UP : RDS_WAIT,
                     "%s", p->trouble.message);
 }
 
 static struct rds_decision as_writer(struct rds_promotion *p, const struct rds_facts *there,
                                      const struct rds_facts *source, uint64_t now_ms) {
-    char obstacle[DATABASE_OBSTACLE_SIZE];
+    char failure[DATABASE_OBSTACLE_SIZE];
     if (source != NULL && rds_is_writer(source)) {
-        return decision(RDS_GIVE_UP,
-                        "the instance in %s also takes writes, and RDS can't copy them to %s",
-                        source->region, there->region);
+        return decision(
+            RDS_GIVE_UP, "the %s in %s also takes writes, and RDS can't copy them to %s",
+            rds_is_global(there) ? "cluster" : "instance", source->region, there->region);
     }
-    if (!there->operation.is_running && rds_find_obstacle(there, obstacle)) {
-        return decision(RDS_GIVE_UP, "%s is the writer, but %s", there->region, obstacle);
+    if (!there->operation.is_running && rds_find_failure(there, failure)) {
+        return decision(RDS_GIVE_UP, "%s is the writer, but %s", there->region, failure);
     }
     if (rds_role(there) != DATABASE_PRIMARY || rds_is_modifying(there)) {
         p->primary_since_ms = 0;
@@ -103,9 +124,11 @@ static struct rds_decision as_writer(struct rds_promotion *p, const struct rds_f
 }
 
 /* A switchover waits for the old region, so it may never end once that region is dead. */
-static bool can_overtake(const struct rds_promotion *p, const struct rds_facts *there) {
+static bool can_overtake(const struct rds_promotion *p, const struct rds_facts *there,
+                         uint64_t now_ms) {
     const struct rds_operation *operation = &there->operation;
-    return p->move == RDS_MOVE_FAILOVER && !p->is_accepted && operation->is_running &&
+    bool is_failing_over = p->is_accepted && p->change == RDS_FAIL_OVER;
+    return may_lose_writes(p, now_ms) && !is_failing_over && operation->is_running &&
            !operation->allows_loss && !operation->is_cancelled &&
            text_equal(operation->to, there->region);
 }
@@ -113,34 +136,36 @@ static bool can_overtake(const struct rds_promotion *p, const struct rds_facts *
 /* Whether a request may be sent although AWS lists an operation. */
 static bool may_ignore_operation(const struct rds_promotion *p, const struct rds_facts *there,
                                  uint64_t now_ms) {
-    return (can_overtake(p, there) && now_ms >= p->overtake_ms) ||
-           (p->move == RDS_MOVE_FAILOVER && rds_has_failed_over(there));
+    return (can_overtake(p, there, now_ms) && now_ms >= p->overtake_ms) ||
+           (may_lose_writes(p, now_ms) && rds_has_failed_over(there));
 }
 
 static struct rds_decision choose_request(struct rds_promotion *p, const struct rds_facts *there,
                                           const struct rds_facts *source, uint64_t now_ms) {
-    if (!is_global(there)) {
-        return request(RDS_PROMOTE_REPLICA, there->region, there->region);
+    if (!rds_is_global(there)) {
+        return request(p, RDS_PROMOTE_REPLICA, there->region, there->region);
     }
-    if (p->move == RDS_MOVE_FAILOVER) {
+    if (may_lose_writes(p, now_ms)) {
         p->overtake_ms = now_ms + OVERTAKE_AFTER_MS;
-        return request(RDS_FAIL_OVER, there->region, there->region);
+        return request(p, RDS_FAIL_OVER, there->region, there->region);
     }
-    if (p->move == RDS_MOVE_UNDO && p->source_down_ms != 0) {
-        return now_ms >= p->source_down_ms + WRITER_DOWN_MS
-                   ? request(RDS_FAIL_OVER, there->region, there->region)
-                   : decision(RDS_WAIT, "the writer seems to be down; making sure");
+    /* A switchover from a dead region might hold up the failover that is about to follow. */
+    if (p->move == RDS_MOVE_UNDO && p->is_writer_dead && p->source_down_ms != 0) {
+        return decision(RDS_WAIT, "the writer seems to be down; making sure");
     }
     if (source == NULL) {
-        return without_reading(p, now_ms);
+        bool is_api_lost = has_lasted(p->source_down_ms, WRITER_DOWN_MS, now_ms);
+        return is_api_lost && !p->is_writer_dead && !may_give_up(p)
+                   ? request(p, RDS_TAKE_OVER, there->region, there->region)
+                   : without_reading(p, now_ms);
     }
-    if (p->is_accepted || p->has_seen_operation) {
+    if (may_give_up(p) && (p->is_accepted || p->has_seen_operation)) {
         return decision(RDS_GIVE_UP,
                         "AWS has abandoned the switchover, and %s is still the writer. "
                         "The global cluster's events say why",
                         source->region);
     }
-    return request(RDS_SWITCH_OVER, source->region, there->region);
+    return request(p, RDS_SWITCH_OVER, source->region, there->region);
 }
 
 /* Returns the operation that either reading shows, or NULL. */
@@ -152,10 +177,55 @@ static const struct rds_operation *find_operation(const struct rds_facts *there,
     return source != NULL && source->operation.is_running ? &source->operation : NULL;
 }
 
+static bool has_origin_left(const struct rds_promotion *p, const struct rds_facts *there) {
+    return p->from != NULL && rds_find_member(there, p->from) == NULL;
+}
+
+/* Returns false, and sets the error, if the request must not be sent. AWS would complete a failover
+ * to a cluster that can't take writes. It judges the other obstacles itself, but a switchover's
+ * users shouldn't wait for a refusal that is certain. */
+static bool is_fit(const struct rds_promotion *p, const struct rds_facts *there,
+                   const struct rds_facts *source, struct error *error) {
+    char obstacle[DATABASE_OBSTACLE_SIZE];
+    if (may_give_up(p) ? rds_find_obstacle(there, obstacle) : rds_find_failure(there, obstacle)) {
+        (void)error_set(error, ERROR_REFUSED, "%s: %s", there->region, obstacle);
+        return false;
+    }
+    if (may_give_up(p) && source != NULL && rds_versions_differ(there->version, source->version)) {
+        (void)error_set(error, ERROR_REFUSED, "%s runs %s and %s %s: upgrade to the same version",
+                        there->region, there->version, source->region, source->version);
+        return false;
+    }
+    if (p->move == RDS_MOVE_SWITCHOVER && has_origin_left(p, there)) {
+        (void)error_set(error, ERROR_REFUSED,
+                        "%s has left the global cluster, so RDS can't copy its writes to %s",
+                        p->from, there->region);
+        return false;
+    }
+    return true;
+}
+
+static struct rds_decision after_refusal(const struct rds_promotion *p,
+                                         const struct rds_facts *there) {
+    bool is_stuck = p->change == RDS_FAIL_OVER && is_refused_for_long(p);
+    if (!is_stuck) {
+        return decision(RDS_WAIT, "%s", p->trouble.message);
+    }
+    return decision(RDS_WAIT,
+                    "%s. If AWS goes on refusing, remove %.63s from the global cluster, which "
+                    "makes it a writer",
+                    p->trouble.message, there->cluster);
+}
+
+static bool may_promote_replica(const struct rds_promotion *p) {
+    return p->move == RDS_MOVE_FAILOVER ||
+           (p->move == RDS_MOVE_UNDO && (p->is_writer_dead || p->sent_ms != 0));
+}
+
 static struct rds_decision as_standby(struct rds_promotion *p, const struct rds_facts *there,
                                       const struct rds_facts *source, uint64_t now_ms) {
     const struct rds_operation *operation = find_operation(there, source);
-    if (p->overtake_ms == 0 && can_overtake(p, there)) {
+    if (p->overtake_ms == 0 && can_overtake(p, there, now_ms)) {
         p->overtake_ms = now_ms + OVERTAKE_AFTER_MS;
     }
     if (operation != NULL && !may_ignore_operation(p, there, now_ms)) {
@@ -166,39 +236,61 @@ static struct rds_decision as_standby(struct rds_promotion *p, const struct rds_
                                                  : "switching over",
                         operation->to[0] != '\0' ? operation->to : "another cluster");
     }
-    if (!is_global(there) && p->move == RDS_MOVE_SWITCHOVER) {
+    if (!rds_is_global(there) && !may_promote_replica(p)) {
         return decision(RDS_GIVE_UP, "a read replica can't be promoted without the risk of loss: "
                                      "stop the writers, and use `noctuactl failover`");
     }
     bool do_regions_differ = source != NULL && !rds_is_writer(source);
-    if (may_be_stale(p, now_ms) || do_regions_differ ||
+    bool has_no_patience = may_give_up(p) && is_refused_for_long(p);
+    bool may_yet_show = p->unanswered_ms != 0 && now_ms < p->unanswered_ms + ACCEPTED_SHOWS_MS;
+    if (may_be_stale(p, now_ms) || do_regions_differ || (has_no_patience && may_yet_show) ||
         (operation == NULL && rds_role(there) == DATABASE_CHANGING)) {
         return decision(RDS_WAIT, "waiting for AWS to show %s as the writer", there->region);
     }
-    /* AWS would complete a failover to such a cluster. It judges the other obstacles itself. */
-    if (there->instance_count == 0) {
-        return decision(RDS_GIVE_UP, "the cluster in %s has no instance: add one", there->region);
+    struct error unfit;
+    if (!is_fit(p, there, source, &unfit)) {
+        return decision(RDS_GIVE_UP, "%s", unfit.message);
     }
-    if (p->trouble.code == ERROR_DENIED || is_out_of_patience(p, p->refused_since_ms, now_ms)) {
+    if (p->is_forbidden || has_no_patience) {
         return decision(RDS_GIVE_UP, "%s", p->trouble.message);
     }
-    return now_ms < p->next_send_ms ? decision(RDS_WAIT, "%s", p->trouble.message)
+    return now_ms < p->next_send_ms ? after_refusal(p, there)
                                     : choose_request(p, there, source, now_ms);
+}
+
+/* A region that throttles or refuses a reading is alive. During an operation, the writer is
+ * expected to take no writes. */
+static bool seems_down(const struct rds_promotion *p, const struct rds_facts *there,
+                       const struct rds_facts *source, bool lacks_source) {
+    char failure[DATABASE_OBSTACLE_SIZE];
+    if (source == NULL) {
+        return lacks_source && error_retryable(p->trouble.code);
+    }
+    return find_operation(there, source) != NULL ? rds_find_failure(source, failure)
+                                                 : rds_role(source) != DATABASE_PRIMARY;
 }
 
 /* --- the interface --- */
 
+const char *rds_promotion_writer(const struct rds_promotion *promotion,
+                                 const struct rds_facts *there) {
+    const struct rds_member *writer = rds_find_writer(there);
+    return writer != NULL ? writer->region : promotion->from;
+}
+
 const char *rds_promotion_source(const struct rds_promotion *promotion,
                                  const struct rds_facts *there) {
-    if (!is_global(there)) {
-        /* Two instances can both be writers. */
-        bool hands_over = promotion->move == RDS_MOVE_SWITCHOVER && rds_is_writer(there);
-        return hands_over ? promotion->from : NULL;
+    if (rds_is_writer(there)) {
+        /* Only a global cluster keeps two of its members from both being writers. */
+        bool are_apart =
+            !rds_is_global(there) || there->is_detached || has_origin_left(promotion, there);
+        return promotion->move == RDS_MOVE_SWITCHOVER && are_apart ? promotion->from : NULL;
     }
     const struct rds_member *writer = rds_find_writer(there);
-    bool may_switch_over = promotion->move != RDS_MOVE_FAILOVER && writer != NULL &&
-                           !rds_is_writer(there) && !there->operation.is_running;
-    return may_switch_over ? writer->region : NULL;
+    bool may_be_stuck = promotion->move == RDS_MOVE_UNDO && promotion->is_writer_dead;
+    bool is_needed = promotion->move != RDS_MOVE_FAILOVER && writer != NULL &&
+                     (!there->operation.is_running || may_be_stuck);
+    return is_needed ? writer->region : NULL;
 }
 
 struct rds_decision rds_promotion_decide(struct rds_promotion *promotion,
@@ -207,12 +299,14 @@ struct rds_decision rds_promotion_decide(struct rds_promotion *promotion,
     if (there == NULL) {
         return without_reading(promotion, now_ms);
     }
+    promotion->has_read = true;
     const struct rds_operation *operation = find_operation(there, source);
     if ((operation != NULL && text_equal(operation->to, there->region)) ||
-        (!is_global(there) && text_equal(there->status, "rebooting"))) {
+        (!rds_is_global(there) && text_equal(there->status, "rebooting"))) {
         promotion->has_seen_operation = true;
     }
-    bool lacks_writer = is_global(there) && rds_find_writer(there) == NULL;
+    bool lacks_writer =
+        rds_is_global(there) && !there->is_detached && rds_find_writer(there) == NULL;
     if (lacks_writer) {
         (void)error_set(&promotion->trouble, ERROR_UNAVAILABLE, "the global cluster has no writer");
     }
@@ -227,10 +321,7 @@ struct rds_decision rds_promotion_decide(struct rds_promotion *promotion,
                          : as_writer(promotion, there, source, now_ms);
     }
     promotion->primary_since_ms = 0;
-    /* A region that throttles or refuses a reading is alive. */
-    bool seems_down = source != NULL ? rds_role(source) != DATABASE_PRIMARY
-                                     : error_retryable(promotion->trouble.code);
-    if (seems_down && operation == NULL) {
+    if (seems_down(promotion, there, source, lacks_source)) {
         begin_timer(&promotion->source_down_ms, now_ms);
     } else {
         promotion->source_down_ms = 0;
@@ -238,8 +329,18 @@ struct rds_decision rds_promotion_decide(struct rds_promotion *promotion,
     return as_standby(promotion, there, source, now_ms);
 }
 
+static void plan_next_request(struct rds_promotion *p, uint64_t now_ms) {
+    uint64_t pause_ms = (uint64_t)AGAIN_FIRST_MS << (p->failures < 4 ? p->failures++ : 4);
+    uint64_t last_ms = p->refused_since_ms + REFUSED_FOR_MS;
+    p->next_send_ms = now_ms + (pause_ms < AGAIN_LONGEST_MS ? pause_ms : AGAIN_LONGEST_MS);
+    if (p->refused_since_ms != 0 && now_ms < last_ms && p->next_send_ms > last_ms) {
+        p->next_send_ms = last_ms;
+    }
+}
+
 void rds_promotion_note(struct rds_promotion *promotion, enum rds_answer answer, uint64_t now_ms) {
     promotion->is_accepted = answer == RDS_ACCEPTED;
+    promotion->is_forbidden = answer == RDS_FORBIDDEN;
     if (answer == RDS_ACCEPTED || answer == RDS_UNANSWERED) {
         promotion->sent_ms = now_ms;
         promotion->has_seen_operation = false;
@@ -248,11 +349,12 @@ void rds_promotion_note(struct rds_promotion *promotion, enum rds_answer answer,
         promotion->refused_since_ms = promotion->failures = 0;
         return;
     }
+    if (answer == RDS_UNANSWERED) {
+        promotion->unanswered_ms = now_ms;
+    }
     if (answer != RDS_THROTTLED) {
         begin_timer(&promotion->refused_since_ms, now_ms);
+        promotion->last_refused_ms = now_ms;
     }
-    promotion->trouble.code = answer == RDS_FORBIDDEN ? ERROR_DENIED : ERROR_UNAVAILABLE;
-    uint64_t pause_ms = (uint64_t)AGAIN_FIRST_MS
-                        << (promotion->failures < 4 ? promotion->failures++ : 4);
-    promotion->next_send_ms = now_ms + (pause_ms < AGAIN_LONGEST_MS ? pause_ms : AGAIN_LONGEST_MS);
+    plan_next_request(promotion, now_ms);
 }

@@ -11,15 +11,22 @@
 
 enum rds_move { RDS_MOVE_SWITCHOVER, RDS_MOVE_FAILOVER, RDS_MOVE_UNDO };
 
-/* Times are of CLOCK_BOOTTIME, and 0 means never. Begin with a zeroed struct that has `move` and
- * `from`. */
+/* Times are of CLOCK_BOOTTIME, and 0 means never. Begin with a zeroed struct that has `move`,
+ * `from` and `leads_to_users`. */
 struct rds_promotion {
     enum rds_move move;
-    const char *from;        /* the region that the move leaves, or NULL */
-    bool has_seen_operation; /* one that leads to the destination */
-    bool is_accepted;        /* AWS has accepted the last request */
-    uint64_t sent_ms;        /* when the last request ended that may have taken effect */
-    uint64_t refused_since_ms, unread_since_ms, primary_since_ms;
+    const char *from;    /* the region that the move leaves, or NULL */
+    bool leads_to_users; /* the users are in the destination already */
+    /* Noctua votes the region of rds_promotion_writer dead. The caller keeps this up to date. */
+    bool is_writer_dead;
+
+    bool has_read;                  /* some reading of the destination has succeeded */
+    bool has_seen_operation;        /* one that leads to the destination */
+    enum rds_change change;         /* the last request */
+    bool is_accepted, is_forbidden; /* the answer to it */
+    uint64_t sent_ms;               /* when the last request ended that may have taken effect */
+    uint64_t unanswered_ms;         /* when the last request ended that got no answer */
+    uint64_t refused_since_ms, last_refused_ms, unread_since_ms, primary_since_ms;
     uint64_t overtake_ms;    /* when a failover may next be sent into a running switchover */
     uint64_t source_down_ms; /* since when the writer's region isn't read as primary */
     uint64_t next_send_ms;
@@ -35,6 +42,10 @@ struct rds_decision {
     const char *at;
     char words[2 * ERROR_MESSAGE_MAX]; /* for the runbook's output */
 };
+
+/* Returns the region whose writes the promotion could lose, or NULL if that is unknown. */
+const char *rds_promotion_writer(const struct rds_promotion *promotion,
+                                 const struct rds_facts *there);
 
 /* Returns the old writer's region if the decision needs a reading of it, and otherwise NULL. A
  * failover never does, because that region may be dead. */

@@ -1,13 +1,12 @@
-/* What the facts about one region mean: the database's role there, and what would keep it from
- * being promoted. Pure. */
+/* The role that the facts about one region give its database. Pure. */
 #ifndef RDS_ROLE_H
 #define RDS_ROLE_H
 
 #include "core/database.h"
 #include "facts.h"
 
-/* Whether the region has the global cluster's writer, or an instance that is no replica. Such a
- * database may still be unable to take writes. */
+/* Whether the region has the global cluster's writer, a detached cluster, or an instance that is no
+ * replica. Such a database may still be unable to take writes. */
 bool rds_is_writer(const struct rds_facts *facts);
 /* Whether the listed operation is a failover whose target is the writer by now. AWS may go on
  * listing it for as long as the old region is dead. */
@@ -18,8 +17,5 @@ enum database_role rds_role(const struct rds_facts *facts);
 bool rds_is_modifying(const struct rds_facts *facts);
 /* Whether the region is a standby that receives the primary's writes. */
 bool rds_is_following(const struct rds_facts *facts);
-
-/* Writes why the region can't take writes or be promoted. Returns false if nothing is known. */
-bool rds_find_obstacle(const struct rds_facts *facts, char ret[DATABASE_OBSTACLE_SIZE]);
 
 #endif

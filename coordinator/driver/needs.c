@@ -244,6 +244,11 @@ static void list_rds_needs(const struct needs *needs, uint32_t service, const ch
         reading.actions[3] = "rds:DescribeGlobalClusters";
     }
     needs_aws(needs, &reading);
+    if (command.global_cluster[0] !=
+        '\0') { /* for DocumentDB, but a spec doesn't name the engine */
+        needs_aws(needs, &(struct aws_need){command.role, command.external_id, .resource = "*",
+                                            .actions = {"rds:DescribePendingMaintenanceActions"}});
+    }
     for (uint32_t r = 0; r < needs->spec->region_count; r++) {
         const char *region = needs->spec->regions[r].name;
         if (!spec_may_serve(needs->spec, service, r)) {

@@ -1,11 +1,13 @@
 /* The replies of RDS and CloudWatch to noctua-rds. Each line is a page, and the first byte chooses
- * the kind of database and of move. Whatever AWS says, a switchover never sends a request that
- * allows loss, and every text for a person is one clean line. */
+ * the kind of database and of move. Whatever AWS says, only a failover, or an undo whose writer is
+ * voted dead, sends a request that allows loss, and every text for a person is one clean line. */
 #include <assert.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "fuzz.h"
+#include "engine.h"
+#include "obstacles.h"
 #include "promotion.h"
 #include "role.h"
 
@@ -36,7 +38,9 @@ static void decide(struct rds_promotion *promotion, const struct rds_facts *ther
     assert(made.next != RDS_SUCCEED || rds_role(there) == DATABASE_PRIMARY);
     if (made.next == RDS_SEND) {
         assert(!rds_is_writer(there));
-        assert(promotion->move != RDS_MOVE_SWITCHOVER || made.change == RDS_SWITCH_OVER);
+        bool may_lose = promotion->move == RDS_MOVE_FAILOVER ||
+                        (promotion->move == RDS_MOVE_UNDO && promotion->is_writer_dead);
+        assert(may_lose || made.change == RDS_SWITCH_OVER || made.change == RDS_TAKE_OVER);
         rds_promotion_note(promotion, RDS_UNANSWERED, now_ms);
     }
 }
@@ -44,7 +48,9 @@ static void decide(struct rds_promotion *promotion, const struct rds_facts *ther
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     uint8_t mode = fuzz_take(&data, &size);
     struct rds_facts facts = {.command = &commands[mode % 2], .region = "us-west-2"};
-    struct rds_promotion promotion = {.move = (enum rds_move)(mode / 2 % 3)};
+    struct rds_promotion promotion = {.move = (enum rds_move)(mode / 2 % 3),
+                                      .leads_to_users = (mode & 64) != 0,
+                                      .is_writer_dead = (mode & 128) != 0};
     char obstacle[DATABASE_OBSTACLE_SIZE];
     for (size_t at = 0, length; at < size; at += length + 1) {
         const uint8_t *end = memchr(data + at, '\n', size - at);
@@ -53,10 +59,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     }
     assert(facts.member_count <= RDS_MEMBER_MAX);
     assert(!rds_is_following(&facts) || rds_role(&facts) == DATABASE_STANDBY);
-    if (rds_find_obstacle(&facts, obstacle)) {
+    assert(facts.candidate_count <= RDS_CANDIDATE_MAX);
+    assert(!rds_needs_primary(&facts) || rds_engine_of(&facts) != RDS_OTHER_ENGINE);
+    if (rds_find_obstacle(&facts, obstacle) || rds_find_switchover_obstacle(&facts, obstacle)) {
         assert(fuzz_is_utf8(obstacle) && text_is_line(obstacle));
     }
-    for (uint64_t now_ms = 1; now_ms < 60000; now_ms += 11000) {
+    for (uint64_t now_ms = 1; now_ms < 100000; now_ms += 11000) {
         decide(&promotion, &facts, now_ms);
     }
     return 0;

@@ -7,6 +7,7 @@ import collections
 import copy
 import datetime
 import http.server
+import itertools
 import re
 import threading
 import time
@@ -32,6 +33,10 @@ class Rds(http.server.ThreadingHTTPServer):
     request_queue_size = 128
     switchover_s = failover_s = promote_s = 4
     engine, metric, metric_delay_s = "aurora-postgresql", "AuroraGlobalDBRPOLag", 120
+    version = "16.6"  # of each cluster that `versions` doesn't name
+    global_version = None  # the global cluster shows this, and not its writer's version
+    settle_s = 0  # after a switchover, the next one is refused for this long
+    retention_days = 7  # of the instances' backups
     source_dimension = False  # the lag also has the dimension SourceRegion
     state_stays = False  # FailoverState stays while the old writer is dead
     overtakes = True  # a failover is accepted during a switchover
@@ -46,10 +51,18 @@ class Rds(http.server.ThreadingHTTPServer):
         vars(self).update(settings)
         self.regions, self.stale_s = regions, stale_s or {}
         self.instances, self.versions = {}, {}
+        self.instance_statuses = {}  # region: the statuses of the cluster's instances
+        self.replication = {}  # region: the replica's status of replication
+        self.maintenance = {}  # region: the cluster's pending Action, and its OptInStatus
+        self.modified = set()  # the regions whose clusters have a pending modification
+        self.strangers = {}  # name: the fields of a cluster that every region has besides
+        self.former_secondaries = set()  # the strangers that have had a lag
+        self.settled_at = 0
         self.lock, self.is_over = threading.RLock(), threading.Event()
         self.requests, self.faults, self.hanging, self.workers = [], [], set(), []
         self.states = [(0, {"writer": regions[0], "writable": {regions[0]}, "operation": None, "dead": set(),
-                            "behind": set(), "lag_s": 0.2, "replicas": set(regions[1:]), "statuses": {}})]
+                            "behind": set(), "lag_s": 0.2, "replicas": set(regions[1:]), "statuses": {},
+                            "detached": set()})]
         self.environment = {"AWS_ENDPOINT_URL": f"http://127.0.0.1:{self.server_port}", "AWS_ACCESS_KEY_ID": "a",
                             "AWS_SECRET_ACCESS_KEY": "b", "AWS_EC2_METADATA_DISABLED": "true"}
 
@@ -86,13 +99,17 @@ class Rds(http.server.ThreadingHTTPServer):
         state = self.state()
         self.set(dead=state["dead"] - {region}, behind=state["behind"] - {region}, operation=None)
 
+    def detach(self, region):
+        """A person removes the region's cluster from the global cluster."""
+        self.set(detached=self.state()["detached"] | {region})
+
     def fault(self, action, what, times=1):
         """`action` is a pattern. `what` is an error's code, or `lost` (only the reply is), or `hung`."""
         self.faults += [(action, what)] * times
 
     def writable(self, database):
         state = self.state()
-        able = state["writable"] if database == "orders" else {
+        able = state["writable"] | state["detached"] if database == "orders" else {
             region for region in self.regions if region not in state["replicas"] and region not in state["statuses"]}
         return sorted(able - state["dead"])
 
@@ -147,13 +164,17 @@ class Rds(http.server.ThreadingHTTPServer):
         behind = set(self.regions) if self.link_drops and state["writer"] in state["dead"] else state["behind"]
         members = [xml(DBClusterArn=arn(member, "cluster", "orders"), IsWriter=str(member == state["writer"]).lower(),
                        SynchronizationStatus="pending-resync" if member in behind - {state["writer"]} else "connected")
-                   for member in self.regions]
+                   for member in self.regions if member not in state["detached"]]
         status, to, loses = state["operation"] or (None, None, None)
         operation = xml(Status=status, ToDbClusterArn=arn(to, "cluster", "orders"),
                         IsDataLossAllowed=str(loses).lower()) if status else ""
         return self.page(form, "GlobalClusters", "GlobalClusterMember", [xml(
-            GlobalClusterIdentifier="orders", Engine=self.engine, EngineVersion="16.6", FailoverState=operation,
+            GlobalClusterIdentifier="orders", Engine=self.engine, FailoverState=operation, DatabaseName="orders",
+            EngineVersion=self.global_version or self.version_in(state["writer"]),
             GlobalClusterMembers=items("GlobalClusterMember", members))])
+
+    def version_in(self, region):
+        return self.versions.get(region, self.version)
 
     def status(self, region):
         state = self.seen(region)
@@ -164,21 +185,39 @@ class Rds(http.server.ThreadingHTTPServer):
         return [f"orders-{region}-{number}" for number in range(self.instances.get(region, 2))]
 
     def DescribeDBClusters(self, region, form):
-        if form["DBClusterIdentifier"] != f"orders-{region}":
+        if form.get("DBClusterIdentifier", f"orders-{region}") != f"orders-{region}":
             raise Refused(404, "DBClusterNotFoundFault")
+        state = self.seen(region)
         members = [xml(DBInstanceIdentifier=name, IsClusterWriter=str(
-            name.endswith("-1") and region == self.seen(region)["writer"]).lower())
+            name.endswith("-1") and region in {state["writer"], *state["detached"]}).lower())
             for name in self.names_of_instances(region)]
-        return self.page(form, "DBClusters", "DBCluster", [xml(
-            DBClusterIdentifier=f"orders-{region}", Status=self.status(region),
-            EngineVersion=self.versions.get(region, "16.6"), DBClusterMembers=items("DBClusterMember", members))])
+        own = xml(DBClusterIdentifier=f"orders-{region}", Status=self.status(region), Engine=self.engine,
+                  EngineVersion=self.version_in(region), DBClusterMembers=items("DBClusterMember", members),
+                  GlobalClusterIdentifier="" if region in state["detached"] else "orders",
+                  PendingModifiedValues=xml(Port=1) if region in self.modified else "")
+        others = [xml(**{"DBClusterIdentifier": name, "Engine": self.engine, "Status": "available", **fields})
+                  for name, fields in self.strangers.items() if "DBClusterIdentifier" not in form]
+        return self.page(form, "DBClusters", "DBCluster", others + [own] * (region in self.regions))
+
+    def DescribePendingMaintenanceActions(self, region, form):
+        assert form["ResourceIdentifier"] == arn(region, "cluster", "orders")
+        action, opt_in = self.maintenance.get(region, (None, None))
+        pending = xml(ResourceIdentifier=form["ResourceIdentifier"], PendingMaintenanceActionDetails=xml(
+            PendingMaintenanceAction=xml(Action=action, OptInStatus=opt_in)))
+        return self.page(form, "PendingMaintenanceActions", "ResourcePendingMaintenanceActions",
+                         [pending] if action else [])
 
     def DescribeDBInstances(self, region, form):
         if form.get("Filters.Filter.1.Name") == "db-cluster-id":
             assert form["Filters.Filter.1.Values.Value.1"] == f"orders-{region}"
+            statuses = self.instance_statuses.get(region) or itertools.repeat(self.status(region))
             return self.page(form, "DBInstances", "DBInstance", [
-                xml(DBInstanceIdentifier=name, DBInstanceStatus=self.status(region))
-                for name in self.names_of_instances(region)])
+                xml(DBInstanceIdentifier=name, DBInstanceStatus=status)
+                for name, status in zip(self.names_of_instances(region), statuses)])
+        if form["DBInstanceIdentifier"] in self.names_of_instances(region):
+            return self.page(form, "DBInstances", "DBInstance", [xml(
+                DBInstanceIdentifier=form["DBInstanceIdentifier"], Engine=self.engine, DBInstanceStatus="available",
+                DBClusterIdentifier=f"orders-{region}")])
         if form["DBInstanceIdentifier"] != f"reports-{region}":
             raise Refused(404, "DBInstanceNotFound")
         state, source = self.seen(region), self.regions[0]
@@ -187,23 +226,28 @@ class Rds(http.server.ThreadingHTTPServer):
         if region in state["replicas"]:
             health = "error" if self.link_drops and source in state["dead"] else "replicating"
             link = xml(ReadReplicaSourceDBInstanceIdentifier=arn(source, "db", "reports"), StatusInfos=xml(
-                DBInstanceStatusInfo=xml(StatusType="read replication", Status=health)))
+                DBInstanceStatusInfo=xml(StatusType="read replication", Status=self.replication.get(region, health))))
         return self.page(form, "DBInstances", "DBInstance", [xml(
-            DBInstanceIdentifier=f"reports-{region}", Engine="mysql",
+            DBInstanceIdentifier=f"reports-{region}", Engine="mysql", BackupRetentionPeriod=self.retention_days,
             DBInstanceStatus=state["statuses"].get(region, "available")) + link])
 
     def GetMetricStatistics(self, region, form):
         state = self.seen(region)
         dimensions = {form[key]: form[key.replace("Name", "Value")] for key in form if key.endswith(".Name")}
-        of_cluster = {"DBClusterIdentifier": f"orders-{region}",
+        cluster = dimensions.get("DBClusterIdentifier")
+        of_cluster = {"DBClusterIdentifier": cluster if cluster in self.former_secondaries else f"orders-{region}",
                       **({"SourceRegion": state["writer"]} if self.source_dimension else {})}
-        known = {("AWS/DocDB" if self.engine == "docdb" else "AWS/RDS", self.metric): (of_cluster, 1000),
+        # Where Aurora MySQL doesn't measure the RPO lag, it publishes zeros.
+        known = {**({("AWS/RDS", "AuroraGlobalDBRPOLag"): (of_cluster, 0)} if self.engine == "aurora-mysql" else {}),
+                 ("AWS/DocDB" if self.engine == "docdb" else "AWS/RDS", self.metric): (of_cluster, 1000),
                  ("AWS/RDS", "ReplicaLag"): ({"DBInstanceIdentifier": f"reports-{region}"}, 1)}
         wanted, unit = known.get((form["Namespace"], form["MetricName"]), (None, 0))
         now = datetime.datetime.now(datetime.timezone.utc)
-        points = [xml(Timestamp=f"{now - datetime.timedelta(seconds=self.metric_delay_s + older_s):%FT%TZ}",
-                      Maximum=float(state["lag_s"] * unit + older_s))
-                  for older_s in (60, 0, 120) if dimensions == wanted and state["lag_s"] is not None]
+        has_ended = region in state["detached"] or cluster in self.former_secondaries
+        delay_s = 3 * 86400 if has_ended else self.metric_delay_s
+        times = {older_s: f"{now - datetime.timedelta(seconds=delay_s + older_s):%FT%TZ}" for older_s in (60, 0, 120)}
+        points = [xml(Timestamp=at, Maximum=float(state["lag_s"] * unit + older_s)) for older_s, at in times.items()
+                  if dimensions == wanted and state["lag_s"] is not None and at[:19] >= form["StartTime"][:19]]
         return {"Datapoints": items("member", points)}
 
     # --- operations
@@ -224,10 +268,15 @@ class Rds(http.server.ThreadingHTTPServer):
         state = self.state()
         to = next(region for region in self.regions if arn(region, "cluster", "orders") ==
                   form["TargetDbClusterIdentifier"])
+        if to in state["detached"]:
+            raise Refused(404, "DBClusterNotFoundFault")
         if state["operation"] and not (loses and self.overtakes and not state["operation"][2]):
             raise Refused(400, "InvalidGlobalClusterStateFault")
         is_unfit = not loses and (state["writer"] in state["dead"] or to in state["behind"] | state["dead"])
-        if to == state["writer"] or is_unfit or self.versions.get(to, "16.6") != "16.6":
+        is_unsettled = not loses and time.monotonic() < self.settled_at
+        do_versions_matter = not loses or self.engine != "aurora-postgresql"
+        do_versions_differ = self.version_in(to) != self.version_in(state["writer"])
+        if to == state["writer"] or is_unfit or is_unsettled or (do_versions_matter and do_versions_differ):
             raise Refused(400, "InvalidDBClusterStateFault")
         self.operation = object()
         self.set(operation=("pending", to, loses))
@@ -236,6 +285,9 @@ class Rds(http.server.ThreadingHTTPServer):
     def SwitchoverGlobalCluster(self, region, form):
         if region != self.state()["writer"]:
             raise Refused(400, "InvalidParameterValue")
+        return self.switch_over(form)
+
+    def switch_over(self, form):
         old, to = self.begin(form, False)
         end = old if self.gives_up else to
 
@@ -246,14 +298,17 @@ class Rds(http.server.ThreadingHTTPServer):
         def start():
             self.start_writes(end)
             self.follow(old, end)
+            self.settled_at = time.monotonic() + self.settle_s
             self.set(operation=None, writable={end})
 
         return self.later(self.switchover_s, self.operation, stop, lambda: self.set(writer=end), start)
 
     def FailoverGlobalCluster(self, region, form):
-        assert form["AllowDataLoss"] == "true"
         if arn(region, "cluster", "orders") != form["TargetDbClusterIdentifier"]:
             raise Refused(400, "InvalidParameterValue")
+        if "AllowDataLoss" not in form:
+            return self.switch_over(form)
+        assert form["AllowDataLoss"] == "true"
         old, to = self.begin(form, True)
 
         def start():
@@ -270,6 +325,7 @@ class Rds(http.server.ThreadingHTTPServer):
             raise Refused(404, "DBInstanceNotFound")
         if region not in self.state()["replicas"] or region in self.state()["statuses"]:
             raise Refused(400, "InvalidDBInstanceState")
+        self.retention_days = int(form.get("BackupRetentionPeriod", 1))
         others = self.state()["replicas"] - {region}
         self.set(statuses={region: "modifying"}, **({"replicas": others} if self.loses_source_early else {}))
         return self.later(self.promote_s, None, lambda: self.set(statuses={region: "rebooting"}),

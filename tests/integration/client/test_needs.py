@@ -252,6 +252,7 @@ def test_rds_may_promote_only_the_named_databases():
     assert promotions(spec) == {
         (f"rds:{verb}GlobalCluster", f"arn:aws:rds:{resource}") for verb in ("Failover", "Switchover")
         for resource in (":*:global-cluster:orders", "us-east-1:*:cluster:*", "us-west-2:*:cluster:*")}
+    assert "rds:DescribePendingMaintenanceActions" in json.dumps(needs(json.dumps(spec)))
     spec["services"]["shop"].update(replica)
     assert promotions(spec) == {("rds:PromoteReadReplica", f"arn:aws:rds:{resource}")
                                 for resource in ("us-east-1:*:db:reports", "us-west-2:*:db:reports-west")}

@@ -159,6 +159,36 @@ def test_a_cancel_does_not_stop_aws_and_a_page_says_so(tmp_path, world, receiver
         assert len(rds.changes()) == 1
 
 
+def lose_home(group, rds):
+    rds.kill(EAST)
+    group.world.region(EAST, "refuse")
+    group.nodes["n1"].kill()
+
+
+def test_an_upgrade_of_aurora_postgresql_blocks_only_a_switchover(tmp_path, world, receiver):
+    rds = Rds()
+    rds.versions[WEST] = "16.8"
+    with shop(tmp_path, world, receiver, rds) as group:
+        refused = group.ctl("switchover", "nocturnal", "--yes", check=False)
+        assert refused.returncode == 3 and "it runs 16.8" in " ".join((refused.stdout + refused.stderr).split())
+        lose_home(group, rds)
+        wait_until_served(group, rds, WEST)
+        assert started(rds) == [("FailoverGlobalCluster", WEST)]
+
+
+def test_a_secondary_that_is_down_without_its_writer_is_promoted(tmp_path, world, receiver):
+    rds = Rds(engine="docdb", version="5.0.0", metric="GlobalClusterReplicationLag")
+    with shop(tmp_path, world, receiver, rds) as group:
+        rds.instance_statuses[WEST] = ["rebooting"] * 2
+        world.region(WEST, "refuse")
+        lose_home(group, rds)
+        noctua.wait_until(lambda: rds.writable("orders") == [WEST], 90, "the secondary is promoted")
+        assert world.dig() == [noctua.ADDRESSES[EAST]]
+        rds.instance_statuses.clear()
+        world.region(WEST, "up")
+        wait_until_served(group, rds, WEST)
+
+
 def test_a_replica_moves_only_by_a_failover(tmp_path, world, receiver):
     rds = Rds()
     with shop(tmp_path, world, receiver, rds, REPLICA) as group:

@@ -10,7 +10,9 @@ from rds_world import Rds, arn
 EAST, WEST, EU = noctua.REGIONS
 GLOBAL = ("--global-cluster", "orders")
 REPLICA = ("--instance", f"{EAST}=reports-{EAST}", f"--instance={WEST}=Reports-{WEST}")
-KEYS = "role position lag_ms lag_age_ms followers obstacle one_way warnings"
+KEYS = "role position lag_ms lag_age_ms followers obstacle switchover_obstacle one_way needs_primary warnings"
+DOCUMENTDB = {"engine": "docdb", "version": "5.0.0", "metric": "GlobalClusterReplicationLag"}
+MYSQL = {"engine": "aurora-mysql", "version": "8.0.mysql_aurora.3.10.2"}
 SHOWN = 90  # so many characters of an error fit into `status`
 
 
@@ -25,8 +27,8 @@ def read(rds, region, database=GLOBAL, **environment):
     return json.loads(done.stdout)
 
 
-def promote(rds, kind, database=GLOBAL, to=WEST):
-    done = run(rds, "promote", *database, NOCTUA_TO=to, NOCTUA_MOVE_KIND=kind)
+def promote(rds, kind, database=GLOBAL, to=WEST, **environment):
+    done = run(rds, "promote", *database, NOCTUA_TO=to, NOCTUA_MOVE_KIND=kind, **environment)
     return done.returncode, (done.stdout + done.stderr).splitlines()[-1]
 
 
@@ -35,8 +37,8 @@ def started(rds):
 
 
 @pytest.mark.parametrize("settings", [
-    {}, {"source_dimension": True, "metric": "AuroraGlobalDBReplicationLag", "empty_pages": 2},
-    {"engine": "docdb", "metric": "GlobalClusterReplicationLag"}], ids=["aurora", "old-mysql", "documentdb"])
+    {}, {"source_dimension": True, "metric": "AuroraGlobalDBReplicationLag", "empty_pages": 2}, MYSQL],
+    ids=["aurora", "other-metric", "mysql"])
 def test_each_region_is_read_by_its_own_api(settings):
     with Rds(noctua.REGIONS, **settings) as rds:
         assert read(rds, EAST) == {"role": "primary", "followers": [WEST, EU], "warnings": []}
@@ -45,6 +47,15 @@ def test_each_region_is_read_by_its_own_api(settings):
         assert 120000 <= standby.pop("lag_age_ms") < 180000
         assert standby == {"role": "standby", "lag_ms": 200, "warnings": []}
         assert {request.region for request in rds.requests} == {WEST}
+
+
+@pytest.mark.parametrize("version", ["8.0.mysql_aurora.3.03.3", "5.7.mysql_aurora.2.11.5"])
+def test_a_metric_that_is_always_zero_is_never_read(version):
+    with Rds(engine="aurora-mysql", version=version, metric="AuroraGlobalDBReplicationLag") as rds:
+        rds.set(lag_s=90)
+        assert read(rds, WEST)["lag_ms"] == 90000
+        rds.metric = "none"
+        assert "lag_ms" not in read(rds, WEST)
 
 
 def test_a_replica_is_one_way_and_an_older_node_gets_only_its_own_keys():
@@ -56,26 +67,156 @@ def test_a_replica_is_one_way_and_an_older_node_gets_only_its_own_keys():
         assert old.keys() == {"role", "lag_ms"} and old["lag_ms"] >= 123000
 
 
-@pytest.mark.parametrize("change, words", [
-    (lambda rds: rds.set(lag_s=None), "has no lag"), (lambda rds: rds.set(lag_s=-1), "has stopped"),
-    (lambda rds: rds.set(behind={WEST}), "doesn't replicate"),
-    (lambda rds: rds.fault("Get.*", "AccessDenied"), "allow cloudwatch:GetMetricStatistics"),
-    (lambda rds: rds.fault("Get.*", "hung"), "its lag is unknown")])
-def test_a_missing_lag_leaves_the_role(change, words):
+@pytest.mark.parametrize("change, key, words", [
+    (lambda rds: rds.set(lag_s=None), "warnings", "has no lag"),
+    (lambda rds: rds.set(lag_s=-1), "switchover_obstacle", "doesn't replicate"),
+    (lambda rds: rds.set(behind={WEST}), "switchover_obstacle", "doesn't replicate"),
+    (lambda rds: rds.fault("Get.*", "AccessDenied"), "warnings", "allow cloudwatch:GetMetricStatistics"),
+    (lambda rds: rds.fault("Get.*", "hung"), "warnings", "its lag is unknown")])
+def test_a_missing_lag_leaves_the_role(change, key, words):
     with Rds() as rds:
         change(rds)
         reading = read(rds, WEST)
-        assert reading.keys() == {"role", "warnings"} and words in reading["warnings"][0], reading
+        assert reading.keys() == {"role", "warnings", key} and words in str(reading[key]), reading
 
 
-def test_obstacles():
+def obstacles(rds, region=WEST, database=GLOBAL):
+    """Of a reading that doesn't ask for warnings, as most don't."""
+    reading = read(rds, region, database, NOCTUA_KEYS=KEYS.replace(" warnings", ""))
+    return {key: text for key, text in reading.items() if key.endswith("obstacle")}
+
+
+def test_no_failover_goes_to_a_cluster_that_cannot_take_writes():
     with Rds() as rds:
-        rds.versions[WEST] = "16.8"
-        assert "16.8" in read(rds, WEST)["obstacle"]
+        rds.instance_statuses[WEST] = ["incompatible-parameters", "upgrade-failed"]
+        assert "incompatible-parameters" in obstacles(rds)["obstacle"]
+        assert promote(rds, "failover")[0] == 1
         rds.instances[WEST] = 0
-        assert "no instance" in read(rds, WEST)["obstacle"]
-        assert promote(rds, "failover") == (1, f"the cluster in {WEST} has no instance: add one")
+        assert "no instance" in obstacles(rds)["obstacle"]
+        assert promote(rds, "failover") == (1, f"{WEST}: the cluster has no instance: add one")
         assert not rds.changes()
+
+
+def test_a_clusters_instance_is_no_replica():
+    with Rds() as rds:
+        named = [f"--instance={region}=orders-{region}-0" for region in (EAST, WEST)]
+        assert "use --global-cluster" in obstacles(rds, WEST, named)["obstacle"]
+        assert promote(rds, "failover", named)[0] == 1
+
+
+def test_a_replica_that_was_stopped_is_an_obstacle_and_one_whose_source_died_is_not():
+    with Rds() as rds:
+        rds.kill(EAST)
+        assert "obstacle" not in obstacles(rds, WEST, REPLICA)
+        rds.replication[WEST] = "terminated"
+        assert "would lose writes" in obstacles(rds, WEST, REPLICA)["obstacle"]
+
+
+@pytest.mark.parametrize("settings, version, key", [
+    ({}, "16.8", "switchover_obstacle"), ({}, "17.5", "obstacle"), (MYSQL, "8.0.mysql_aurora.3.10.3", "obstacle"),
+    (DOCUMENTDB, "8.0.0", "obstacle")], ids=["postgresql-minor", "postgresql-major", "mysql-patch", "documentdb"])
+def test_another_version_blocks_only_the_moves_that_aws_refuses(settings, version, key):
+    with Rds(**settings) as rds:
+        rds.versions[WEST] = version
+        assert obstacles(rds) == {key: f"it runs {version} and {EAST} {rds.version}: upgrade to the same version"}
+        assert not obstacles(rds, EAST)
+        status, said = promote(rds, "switchover")
+        assert status == 1 and version in said and not rds.changes()
+
+
+def test_only_the_primary_can_confirm_a_version_that_blocks_a_failover():
+    with Rds(global_version="8.0.mysql_aurora.3.10.1", **MYSQL) as rds:
+        assert not obstacles(rds)
+        rds.hanging.add(EAST)
+        assert obstacles(rds).keys() == {"switchover_obstacle"}
+
+
+def test_an_older_node_is_warned_of_what_it_cannot_be_told():
+    with Rds(version="15.4") as rds:
+        rds.versions[WEST] = "15.5"
+        reading = read(rds, WEST, NOCTUA_KEYS="role lag_ms obstacle warnings")
+        assert reading.keys() == {"role", "lag_ms", "warnings"}
+        assert "upgrade Noctua" in reading["warnings"][0] and "15.5" in reading["warnings"][1]
+
+
+@pytest.mark.parametrize("change, words", [
+    (lambda rds: rds.modified.add(WEST), "pending modification"),
+    (lambda rds: rds.maintenance.update({WEST: ("os-upgrade", "next-maintenance")}), "undo-opt-in"),
+    (lambda rds: rds.maintenance.update({EAST: ("system-update", "")}), f"waits in {EAST} but not in {WEST}"),
+    (lambda rds: rds.maintenance.update({WEST: ("system-update", "")}), f"waits in {WEST} but not in {EAST}"),
+    (lambda rds: rds.versions.update({EU: "8.0.0"}), f"{EU} 8.0.0")],
+    ids=["modification", "scheduled", "primary-behind", "secondary-behind", "third-region"])
+def test_what_keeps_documentdb_from_moving_is_an_obstacle(change, words):
+    with Rds(noctua.REGIONS, **DOCUMENTDB) as rds:
+        change(rds)
+        assert words in obstacles(rds)["obstacle"] and not obstacles(rds, EAST)
+
+
+def test_maintenance_that_harms_no_move_is_no_obstacle():
+    with Rds(**DOCUMENTDB) as rds:
+        rds.modified.add(EAST)
+        rds.maintenance = {EAST: ("system-update", "next-maintenance"), WEST: ("system-update", "")}
+        standby = read(rds, WEST)
+        del standby["lag_age_ms"]
+        assert standby == {"role": "standby", "lag_ms": 200, "needs_primary": True, "warnings": []}
+        assert not obstacles(rds, EAST)
+    with Rds() as rds:
+        rds.modified.add(WEST)
+        rds.maintenance[WEST] = ("system-update", "next-maintenance")
+        assert not obstacles(rds)
+
+
+@pytest.mark.parametrize("change, words", [
+    (lambda rds: rds.fault("DescribePending.*", "AccessDenied", 9), "allow rds:DescribePendingMaintenanceActions"),
+    (lambda rds: rds.hanging.add(EAST), f"can't be read in {EAST}")], ids=["no-permission", "dead-region"])
+def test_maintenance_that_cannot_be_read_blocks_nothing(change, words):
+    with Rds(**DOCUMENTDB) as rds:
+        rds.maintenance = dict.fromkeys((EAST, WEST), ("system-update", ""))
+        change(rds)
+        reading = read(rds, WEST)
+        assert reading.keys() == {"role", "lag_ms", "lag_age_ms", "needs_primary", "warnings"}
+        assert words in reading["warnings"][0]
+
+
+def test_a_secondary_that_restarts_with_its_writer_is_no_obstacle():
+    with Rds(version="16.4") as rds:
+        rds.kill(EAST)
+        rds.instance_statuses[WEST] = ["failed", "rebooting"]
+        reading = read(rds, WEST)
+        assert reading["needs_primary"] and reading["role"] == "standby" and "obstacle" not in reading
+
+
+def test_a_detached_cluster_is_a_primary_that_nobody_follows():
+    with Rds(noctua.REGIONS) as rds:
+        rds.strangers = {"billing": {}, "orders-us-staging": {}}
+        rds.former_secondaries = {"billing"}
+        rds.detach(WEST)
+        reading = read(rds, WEST)
+        assert f"orders-{WEST} was detached" in reading.pop("switchover_obstacle")
+        assert reading == {"role": "primary", "followers": [], "warnings": []}
+        assert read(rds, EAST)["followers"] == [EU]
+        for old, new in ((WEST, EAST), (EAST, WEST), (WEST, EU)):
+            status, said = promote(rds, "switchover", to=new, NOCTUA_FROM=old)
+            assert status == 1 and "RDS can't copy" in said and not rds.changes()
+
+
+@pytest.mark.parametrize("fields, had_lag", [
+    ({}, False), ({"GlobalClusterIdentifier": "billing"}, True), ({"ReplicationSourceIdentifier": "other"}, True),
+    ({"Engine": "aurora-mysql"}, True), ({"DatabaseName": "billing"}, True)])
+def test_no_stranger_is_taken_for_a_detached_cluster(fields, had_lag):
+    with Rds() as rds:
+        rds.strangers = {"orders-copy": fields}
+        rds.former_secondaries = set(rds.strangers) if had_lag else set()
+        assert f"orders has no cluster in {EU}" in run(rds, "status", *GLOBAL, EU).stderr
+
+
+def test_two_clusters_that_fit_equally_are_not_guessed_between():
+    with Rds() as rds:
+        rds.strangers = {"orders-us-twin": {}}
+        rds.former_secondaries = set(rds.strangers)
+        rds.detach(WEST)
+        done = run(rds, "status", *GLOBAL, WEST)
+        assert done.returncode == 1 and f"orders-us-twin or orders-{WEST} may have left" in done.stderr
 
 
 def test_throttled_reads_are_repeated():
@@ -106,6 +247,23 @@ def test_missing_credentials_are_named_once(tmp_path):
         done = run(rds, "status", *GLOBAL, EAST, AWS_ACCESS_KEY_ID="", AWS_SECRET_ACCESS_KEY="", HOME=str(tmp_path))
         assert done.returncode == 1 and done.stderr.count("no AWS credentials") == 1, done
         assert "no AWS credentials: none in the environment" in done.stderr[:SHOWN]
+
+
+def test_the_file_of_keys_is_read_as_meant_or_refused_without_its_secrets(tmp_path):
+    path = tmp_path / "keys"
+
+    def read_with(text):
+        if text is not None:
+            path.write_text(f"[default]\n{text}\n")
+        return run(rds, "status", *GLOBAL, EAST, AWS_ACCESS_KEY_ID="", AWS_SECRET_ACCESS_KEY="", HOME=str(tmp_path),
+                   AWS_SHARED_CREDENTIALS_FILE=str(path))
+
+    with Rds() as rds:
+        assert "AWS_SHARED_CREDENTIALS_FILE: No such file" in read_with(None).stderr[:SHOWN]
+        assert read_with("aws_access_key_id = 'a'  # ours\naws_secret_access_key = \"hunter2\"").returncode == 0
+        for line in ("hunter2", "aws_secret_access_key = hunter2 hunter2", "[hunter2"):
+            done = read_with(f"aws_access_key_id = a\n{line}")
+            assert done.returncode == 1 and f"{path}:3: " in done.stderr and "hunter2" not in done.stderr
 
 
 def test_a_missing_permission_is_named():
@@ -169,7 +327,15 @@ def test_a_replica_is_promoted_only_after_its_reboot(early):
     with Rds(promote_s=8, loses_source_early=early) as rds:
         rds.kill(EAST)
         assert promote(rds, "failover", REPLICA)[0] == 0 and rds.writable("reports") == [WEST]
-        assert started(rds) == [("PromoteReadReplica", WEST)]
+        assert started(rds) == [("PromoteReadReplica", WEST)] and rds.retention_days == 7
+
+
+@pytest.mark.parametrize("days, sent", [(14, "14"), (0, None)])
+def test_a_promoted_replica_keeps_its_backups_or_gets_some(days, sent):
+    with Rds(retention_days=days) as rds:
+        rds.fault("Promote.*", "AccessDenied")
+        promote(rds, "failover", REPLICA)
+        assert rds.changes()[0].form.get("BackupRetentionPeriod") == sent
 
 
 def test_an_undo_moves_a_living_writer_without_loss():

@@ -1,5 +1,7 @@
-test(
-  'rds-promotion',
-  executable('test-rds-promotion', 'test_promotion.c', dependencies: [rds_dep, cmocka_dep]),
-  suite: 'unit',
-)
+foreach name : ['engine', 'promotion']
+  test(
+    'rds-' + name,
+    executable('test-rds-' + name, 'test_' + name + '.c', dependencies: [rds_dep, cmocka_dep]),
+    suite: 'unit',
+  )
+endforeach

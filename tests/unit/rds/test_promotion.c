@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "obstacles.h"
 #include "role.h"
 #include "test.h"
 
@@ -29,7 +30,7 @@ static void begin(enum rds_move move, const struct rds_command *command) {
     };
     west = east;
     west.region = WEST;
-    west.is_replica = west.is_replicating = command == &replicas;
+    west.is_replica = command == &replicas;
     promotion = (struct rds_promotion){.move = move, .from = EAST};
     now_ms = 1000000;
 }
@@ -85,6 +86,12 @@ TEST(test_routine_work_leaves_a_primary_usable) {
         {"rebooting", DATABASE_CHANGING, false},
         {"", DATABASE_CHANGING, false},
         {"storage-full", DATABASE_CHANGING, true},
+        {"failed", DATABASE_CHANGING, true},
+        {"upgrade-failed", DATABASE_CHANGING, true},
+        {"migration-failed", DATABASE_CHANGING, true},
+        {"incompatible-parameters", DATABASE_CHANGING, true},
+        {"incompatible-create", DATABASE_CHANGING, true},
+        {"incompatible-option-group", DATABASE_PRIMARY, false},
         {"inaccessible-encryption-credentials", DATABASE_CHANGING, true},
     };
     char obstacle[DATABASE_OBSTACLE_SIZE];
@@ -96,22 +103,51 @@ TEST(test_routine_work_leaves_a_primary_usable) {
     }
 }
 
-TEST(test_only_a_patch_level_may_differ) {
-    static const char *const rows[][3] = {
-        {"16.6", "16.6", ""},
-        {"16.6", "16.8", "upgrade"},
-        {"16.6", "", ""},
-        {"8.0.mysql_aurora.3.05.2", "8.0.mysql_aurora.3.05.1", ""},
-        {"8.0.mysql_aurora.3.05.2", "8.0.mysql_aurora.3.06.2", "upgrade"},
+TEST(test_a_standby_that_has_failed_or_stopped_replicating_is_an_obstacle) {
+    static const struct {
+        const char *status;
+        bool is_following, is_obstacle;
+    } rows[] = {
+        {"replicating", true, false},
+        {"replication stop point set", true, false},
+        {"error", false, false},
+        {"stopped", false, true},
+        {"terminated", false, true},
+        {"replication stop point reached", false, true},
+        {"replication degraded", false, true},
     };
     char obstacle[DATABASE_OBSTACLE_SIZE];
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        begin(RDS_MOVE_FAILOVER, &global);
-        (void)TEXT_COPY(west.version, rows[i][0]);
-        (void)TEXT_COPY(west.global_version, rows[i][1]);
-        assert_int_equal(rds_find_obstacle(&west, obstacle), rows[i][2][0] != '\0');
-        assert_non_null(strstr(obstacle, rows[i][2]));
+        begin(RDS_MOVE_FAILOVER, &replicas);
+        (void)TEXT_COPY(west.replication, rows[i].status);
+        assert_int_equal(rds_is_following(&west), rows[i].is_following);
+        assert_int_equal(rds_find_obstacle(&west, obstacle), rows[i].is_obstacle);
     }
+    begin(RDS_MOVE_FAILOVER, &replicas);
+    (void)TEXT_COPY(west.status, "incompatible-option-group");
+    assert_true(rds_find_obstacle(&west, obstacle));
+    begin(RDS_MOVE_FAILOVER, &global);
+    west.members[1].has_failed_to_resync = true;
+    assert_true(rds_find_obstacle(&west, obstacle));
+}
+
+TEST(test_a_restarting_secondary_blocks_only_a_switchover) {
+    char obstacle[DATABASE_OBSTACLE_SIZE];
+    begin(RDS_MOVE_FAILOVER, &global);
+    (void)TEXT_COPY(west.writer_status, "rebooting");
+    assert_false(rds_find_obstacle(&west, obstacle));
+    assert_true(rds_find_switchover_obstacle(&west, obstacle));
+    assert_sends(decide(0), RDS_FAIL_OVER, WEST);
+}
+
+TEST(test_only_documentdb_waits_for_a_third_region) {
+    char obstacle[DATABASE_OBSTACLE_SIZE];
+    begin(RDS_MOVE_SWITCHOVER, &global);
+    east.members[east.member_count++] = (struct rds_member){.region = "eu-west-1"};
+    assert_false(rds_find_switchover_obstacle(&east, obstacle));
+    (void)TEXT_COPY(east.engine, "docdb");
+    assert_true(rds_find_switchover_obstacle(&east, obstacle));
+    assert_non_null(strstr(obstacle, "eu-west-1"));
 }
 
 TEST(test_a_switchover_goes_to_the_writers_region_once) {
@@ -157,26 +193,75 @@ TEST(test_an_abandoned_switchover_fails) {
     assert_gives_up(decide(3000), "abandoned");
 }
 
-TEST(test_only_a_refused_switchover_is_given_up) {
+/* Plays the program's loop while AWS gives one answer to every request, for at most 10 minutes.
+ * Returns the time from the first request to the last. */
+static uint64_t answer_all(enum rds_answer what) {
+    uint64_t first_ms = now_ms, last_ms = now_ms;
+    for (enum rds_next next = decide(0); next != RDS_GIVE_UP && now_ms < first_ms + 600000;
+         next = decide(2900)) {
+        if (next == RDS_SEND) {
+            answer(what);
+            last_ms = now_ms;
+        }
+    }
+    return last_ms - first_ms;
+}
+
+TEST(test_a_switchover_is_requested_until_aws_has_refused_for_30_seconds) {
+    begin(RDS_MOVE_SWITCHOVER, &global);
+    assert_in_range(answer_all(RDS_REFUSED), 30000, 33000);
+    assert_gives_up(made.next, "AWS's reason");
+}
+
+TEST(test_only_a_switchover_that_can_be_undone_is_given_up) {
     static const struct {
         enum rds_move move;
+        bool leads_to_users;
         enum rds_answer answer;
-        enum rds_next after_30_s;
     } rows[] = {
-        {RDS_MOVE_SWITCHOVER, RDS_REFUSED, RDS_GIVE_UP},
-        {RDS_MOVE_SWITCHOVER, RDS_THROTTLED, RDS_SEND},
-        {RDS_MOVE_UNDO, RDS_REFUSED, RDS_SEND},
-        {RDS_MOVE_FAILOVER, RDS_REFUSED, RDS_SEND},
+        {RDS_MOVE_SWITCHOVER, true, RDS_REFUSED},
+        {RDS_MOVE_SWITCHOVER, false, RDS_THROTTLED},
+        {RDS_MOVE_UNDO, true, RDS_REFUSED},
+        {RDS_MOVE_FAILOVER, false, RDS_REFUSED},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         begin(rows[i].move, &global);
-        answer(rows[i].answer);
-        assert_int_equal(decide(1000), RDS_WAIT);
-        assert_int_equal(decide(28000), RDS_SEND);
-        assert_int_equal(decide(1000), rows[i].after_30_s);
+        promotion.leads_to_users = rows[i].leads_to_users;
+        assert_in_range(answer_all(rows[i].answer), 580000, 600000);
     }
+    answer(RDS_REFUSED);
+    assert_int_equal(decide(0), RDS_WAIT);
+    assert_non_null(strstr(made.words, "from the global cluster"));
     answer(RDS_FORBIDDEN);
     assert_gives_up(decide(0), "AWS's reason");
+}
+
+TEST(test_no_switchover_is_given_up_while_a_request_may_yet_show) {
+    begin(RDS_MOVE_SWITCHOVER, &global);
+    (void)answer_all(RDS_UNANSWERED);
+    assert_int_equal(made.next, RDS_GIVE_UP);
+    assert_true(now_ms >= promotion.sent_ms + 60000);
+}
+
+TEST(test_no_failed_reading_ends_a_switchover_that_aws_has_accepted) {
+    begin(RDS_MOVE_SWITCHOVER, &global);
+    assert_sends(decide(0), RDS_SWITCH_OVER, EAST);
+    answer(RDS_ACCEPTED);
+    (void)error_set(&promotion.trouble, ERROR_DENIED, "not allowed");
+    assert_int_equal(rds_promotion_decide(&promotion, NULL, NULL, now_ms + 600000).next, RDS_WAIT);
+}
+
+TEST(test_an_abandoned_way_back_is_requested_again) {
+    for (enum rds_move move = RDS_MOVE_SWITCHOVER; move <= RDS_MOVE_UNDO; move += 2) {
+        begin(move, &global);
+        promotion.leads_to_users = true;
+        assert_sends(decide(0), RDS_SWITCH_OVER, EAST);
+        answer(RDS_ACCEPTED);
+        show_operation(WEST, false);
+        assert_int_equal(decide(3000), RDS_WAIT);
+        west.operation.is_running = false;
+        assert_sends(decide(30000), RDS_SWITCH_OVER, EAST);
+    }
 }
 
 TEST(test_a_failover_overtakes_only_a_switchover_to_its_region) {
@@ -208,6 +293,7 @@ TEST(test_a_failover_that_stays_listed_holds_no_third_region) {
 TEST(test_a_throttled_writer_is_not_down) {
     for (enum rds_move move = RDS_MOVE_SWITCHOVER; move <= RDS_MOVE_UNDO; move += 2) {
         begin(move, &global);
+        promotion.is_writer_dead = true;
         (void)error_set(&promotion.trouble, ERROR_LIMIT, "throttled");
         assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
         assert_int_equal(decide_with(NULL, 600000), RDS_WAIT);
@@ -218,6 +304,7 @@ TEST(test_a_throttled_writer_is_not_down) {
 TEST(test_an_operation_restarts_the_wait_for_the_writer) {
     begin(RDS_MOVE_UNDO, &global);
     (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    promotion.is_writer_dead = true;
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
     show_operation(EAST, false);
     assert_int_equal(decide(120000), RDS_WAIT);
@@ -248,6 +335,7 @@ TEST(test_a_secondary_is_judged_by_its_best_instance) {
     struct error error;
     struct rds_facts facts = {.command = &global,
                               .region = WEST,
+                              .cluster = "w",
                               .members = {{.region = WEST, .name = "w"}},
                               .member_count = 1};
     for (uint32_t i = 0; i < ARRAY_LENGTH(pages); i++) {
@@ -259,8 +347,44 @@ TEST(test_a_secondary_is_judged_by_its_best_instance) {
     assert_false(rds_find_obstacle(&facts, obstacle));
 }
 
-TEST(test_only_an_undo_allows_loss_when_the_writer_stays_silent) {
+TEST(test_a_silent_api_alone_lets_an_undo_lose_nothing) {
     begin(RDS_MOVE_UNDO, &global);
+    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
+    assert_sends(decide_with(NULL, 600000), RDS_TAKE_OVER, WEST);
+
+    begin(RDS_MOVE_UNDO, &global);
+    (void)TEXT_COPY(east.writer_status, "rebooting");
+    assert_sends(decide(0), RDS_SWITCH_OVER, EAST);
+    assert_sends(decide(600000), RDS_SWITCH_OVER, EAST);
+
+    begin(RDS_MOVE_UNDO, &replicas);
+    assert_gives_up(decide(0), "risk of loss");
+    promotion.is_writer_dead = true;
+    assert_sends(decide(0), RDS_PROMOTE_REPLICA, WEST);
+}
+
+TEST(test_an_undo_overtakes_its_own_switchover_if_the_writers_region_dies) {
+    begin(RDS_MOVE_UNDO, &global);
+    assert_sends(decide(0), RDS_SWITCH_OVER, EAST);
+    answer(RDS_ACCEPTED);
+    show_operation(WEST, false);
+    promotion.is_writer_dead = true; /* the switchover itself makes the checks fail */
+    (void)TEXT_COPY(east.writer_status, "rebooting");
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(decide(100000), RDS_WAIT);
+    }
+    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    assert_int_equal(decide_with(NULL, 3000), RDS_WAIT);
+    assert_int_equal(decide_with(NULL, 60000), RDS_WAIT);
+    assert_sends(decide_with(NULL, 30000), RDS_FAIL_OVER, WEST);
+    answer(RDS_ACCEPTED);
+    assert_int_equal(decide_with(NULL, 600000), RDS_WAIT);
+}
+
+TEST(test_only_an_undo_allows_loss_when_the_writer_stays_silent_and_is_voted_dead) {
+    begin(RDS_MOVE_UNDO, &global);
+    promotion.is_writer_dead = true;
     (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
     assert_sends(decide(59000), RDS_SWITCH_OVER, EAST);
@@ -272,6 +396,12 @@ TEST(test_only_an_undo_allows_loss_when_the_writer_stays_silent) {
     (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
     assert_gives_up(decide_with(NULL, 30000), "no answer");
+
+    begin(RDS_MOVE_SWITCHOVER, &global);
+    promotion.leads_to_users = promotion.is_writer_dead = true;
+    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
+    assert_int_equal(decide_with(NULL, 600000), RDS_WAIT);
 }
 
 TEST(test_a_cluster_without_an_instance_is_not_promoted) {
