@@ -3,6 +3,7 @@
 test_redis_settings.py has the servers' settings and the program's file.
 """
 
+import itertools
 import shutil
 import signal
 import threading
@@ -165,6 +166,36 @@ def test_the_undo_of_a_killed_switchover_keeps_the_new_writes(pair):
     assert pair.east.add(2) and pair.east.rows() == {1, 2}
 
 
+@slow
+@pytest.mark.parametrize("every, then", [(9, "undo"), (1, "undo"), (1, "switchover")])
+def test_a_switchover_is_killed_before_any_request(tmp_path, every, then):
+    """Whichever run comes next, the pair ends with one primary, all rows, and its own settings."""
+    client, counter = tmp_path / "bin" / "redis-cli", tmp_path / "requests"
+    client.parent.mkdir()
+    client.write_text(f'#!/bin/sh\necho >>{counter}\n[ "$(wc -l <{counter})" != "$FATAL" ] || exec kill -KILL $PPID\n'
+                      f'exec {shutil.which("redis-cli")} "$@"\n')
+    client.chmod(0o755)
+    with redis_servers.running(tmp_path, both=WITH_PASSWORD + "min-replicas-to-write 1\n") as pair:
+        servers, home, away, rows = {EAST: pair.east, WEST: pair.west}, EAST, WEST, set()
+        for fatal in itertools.count(every, every):
+            counter.write_text("")
+            with pair.begin("promote", active=away, kind="switchover", FATAL=str(fatal),
+                            PATH=f"{client.parent}:/usr/bin:/bin") as program:
+                output = program.stdout.read()
+            if program.returncode != -signal.SIGKILL:
+                assert program.returncode == 0 and fatal > 20, output
+                return
+            writable = [server for server in servers.values() if server.add(fatal)]
+            assert len(writable) <= 1
+            rows |= {fatal} if writable else set()
+            if then == "switchover":
+                home, away = away, home
+            pair.move(then, home)
+            servers[away].wait_to_follow(servers[home])
+            assert servers[home].rows() == rows and servers[away].setting("masteruser") == "", fatal
+            assert [server.setting("min-replicas-to-write") for server in servers.values()] == ["1", "1"], fatal
+
+
 # --- failovers
 
 
@@ -219,7 +250,7 @@ def test_a_restart_with_replicaof_erases_nothing(tmp_path, login, place):
         west.wait_to_be_turned_away(east)
         assert west.rows() == {2} and not west.add(3)
 
-        assert pair.read(WEST)["role"] == "changing" and "redis promote" in pair.findings(WEST)["switchover_obstacle"]
+        assert pair.read(WEST)["role"] == "changing" and "redis promote" in pair.findings(WEST)["warnings"]
         assert "may lack writes" in pair.move("switchover", EAST, status=1)
         assert "promote it first" in pair.run("follow", active=WEST, status=1)
         assert "keeps what only it has" in pair.move("", WEST)

@@ -14,7 +14,7 @@ RUNNER = (noctua.ROOT / "tests" / "run").read_text()
 NO_MONGOD = re.compile(r"test_mongo_.*[\[-]none[\]-]|\[none\b")  # the version, if there is no real mongod
 # These variables name a program or a machine for the tests. Any other variable is taken to switch tests on.
 NAME_SOMETHING = {f"NOCTUA_{name}" for name in ("BUILD", "CHROMIUM", "HELM", "IMAGE", "KUBELET", "KUBERNETES",
-                                                "MACHINES", "MONGOSH", "MONGO_TOOLS", "TEST_POINT")}
+                                                "MACHINES", "MONGOSH", "MONGO_TOOLS", "OLD_REDIS", "TEST_POINT")}
 
 
 def output_of(*command, **environment):
