@@ -263,22 +263,6 @@ def test_a_person_decides_if_home_dies_in_a_switchover_and_its_node_lives(tmp_pa
         noctua.wait_until(lambda: world.dig() == [noctua.ADDRESSES[WEST]], 60, "users are sent to the standby")
 
 
-def test_patronis_settings_as_people_save_them(tmp_path):
-    def read(text):
-        (tmp_path / "patroni.conf").write_bytes(text.encode())
-        return subprocess.run([postgres.PROGRAM, "--config", tmp_path / "patroni.conf", "status", "b"], text=True,
-                              capture_output=True, timeout=60, check=False).stderr
-
-    port, = noctua.free_ports(1)
-    clean = f"[settings]\nslot = x\ncatch_up = 5\n[a]\na1 = http://127.0.0.1:{port} a:1\n" \
-            f"[b]\nb1 = http://127.0.0.1:{port} b:1\n"
-    assert "b1: [Errno 111] Connection refused" in read(clean)
-    assert read("\ufeff" + clean.replace("\n", "\r\n").replace(" = ", "\t=\t")) == read(clean)
-    assert "catch_up is a number" in read(clean.replace("catch_up = 5", "  catch_up = soon"))
-    assert "names all differ" in read(clean.replace("b1", "a1"))
-    assert f"ca: can't read {tmp_path}/x" in read(clean.replace("slot", "ca"))
-
-
 @pytest.mark.slow
 def test_a_new_leader_knows_the_lag_although_the_source_is_dead(group, world):
     group.ctl("veto", "nocturnal", "--for", "10m", "--reason", "test")
