@@ -47,6 +47,11 @@ def why_unavailable():
     return None
 
 
+def patroni_version():
+    said = subprocess.run(["patroni", "--version"], text=True, capture_output=True, check=True).stdout
+    return tuple(int(number) for number in re.findall(r"\d+", said))
+
+
 def as_machine():
     """A command's wrapper. The command runs as the user postgres, with its caller's files. Killing the wrapper ends
     all of the command's processes at once, as a loss of power does."""
@@ -85,33 +90,28 @@ def run_on_member(command, directory):
                    env={"PATH": "/usr/bin:/bin"}, timeout=60)
 
 
-class Cluster:
-    """Patroni's API needs TLS, and for changes a login and a client certificate. Others reach the API and the server
-    at `far_api` and `far_sql`."""
+class Member:
+    """A PostgreSQL server with its Patroni, whose API needs TLS, and for changes a login and a client certificate.
+    Others reach the API and the server at `far_api` and `far_sql`."""
 
-    def __init__(self, directory, region, round_trip_ms, wrapper):
-        self.directory, self.region, self.member = directory / region, region, f"{region}-db"
+    def __init__(self, directory, region, name, etcd, round_trip_ms, wrapper):
+        self.directory, self.region, self.member, self.etcd = directory, region, name, etcd
         self.directory.mkdir()
-        self.ports = self.api, self.sql, self.etcd, etcd_peer = free_ports(4)
+        self.api, self.sql = free_ports(2)
         self.far_api, self.far_sql = free_ports(2) if round_trip_ms else (self.api, self.sql)
         self.links = [Process("a link", [*ENDS_WITH_US, sys.executable, Path(__file__).with_name("distance.py"), far,
                                          near, round_trip_ms], self.directory / "links.log")
                       for far, near in [(self.far_api, self.api), (self.far_sql, self.sql)] if round_trip_ms]
-        url, peer_url = f"http://127.0.0.1:{self.etcd}", f"http://127.0.0.1:{etcd_peer}"
-        self.store = Process("etcd", [*wrapper, *ENDS_WITH_US, "etcd", f"--data-dir={self.directory}/etcd",
-                                      f"--listen-client-urls={url}", f"--advertise-client-urls={url}",
-                                      f"--listen-peer-urls={peer_url}", f"--initial-advertise-peer-urls={peer_url}",
-                                      f"--initial-cluster=default={peer_url}"], self.directory / "etcd.log")
         # With PGHOST, no connection can end up at the socket of the machine's own server.
         self.patroni = Process("Patroni", [*wrapper, *as_machine(), "patroni", self.directory / "patroni.yml"],
                                self.directory / "patroni.log",
                                {"PGHOST": str(self.directory), "HOME": str(self.directory), "LC_ALL": "C.UTF-8"})
 
-    def configure(self, **dynamic):
+    def configure(self, tags=None, **dynamic):
         api, sql, tls = f"127.0.0.1:{self.api}", f"127.0.0.1:{self.sql}", self.directory.parent
         (self.directory / "patroni.yml").write_text(json.dumps({
             "scope": self.region, "name": self.member, "etcd3": {"host": f"127.0.0.1:{self.etcd}"},
-            "watchdog": {"mode": "off"},
+            "watchdog": {"mode": "off"}, "tags": tags or {},
             "restapi": {"listen": api, "connect_address": api, "certfile": f"{tls}/tls.pem",
                         "keyfile": f"{tls}/tls.key", "cafile": f"{tls}/tls.pem", "verify_client": "optional",
                         "authentication": {"username": "noctua", "password": "password"}},
@@ -127,30 +127,46 @@ class Cluster:
                            "pg_hba": ["host all all all trust", "host replication all all trust"],
                            "basebackup": [{"checkpoint": "fast"}, "no-sync"]}}))
 
+    def edit_file(self, edit):
+        """Lets the function change the member's own configuration, and makes Patroni read it again."""
+        path = self.directory / "patroni.yml"
+        edit(content := json.loads(path.read_text()))
+        path.write_text(json.dumps(content))
+        self.send("POST", "/reload", {})
+
     def start(self):
         (self.directory / "data" / "postmaster.pid").unlink(missing_ok=True)  # its pid is of another namespace
-        for process in (self.store, self.patroni, *self.links):
+        for process in (self.patroni, *self.links):
             process.start()
 
     def kill(self):
-        for process in (self.patroni, self.store, *self.links):
+        for process in (self.patroni, *self.links):
             process.kill()
 
     def stall(self, is_stalled=True):
         """The other cluster's connections to this one stay open, but carry nothing."""
         self.links[1].signal(signal.SIGSTOP if is_stalled else signal.SIGCONT)
 
-    def patch(self, change):
-        """Changes Patroni's dynamic configuration, as an admin would."""
+    def send(self, method, path, body):
         tls = self.directory.parent
         subprocess.run(["curl", "-fsS", "--noproxy", "*", "--cacert", tls / "tls.pem", "--cert", tls / "tls.pem",
-                        "--key", tls / "tls.key", "-u", "noctua:password", "-X", "PATCH", "-d", json.dumps(change),
-                        f"https://127.0.0.1:{self.api}/config"], capture_output=True, check=True)
+                        "--key", tls / "tls.key", "-u", "noctua:password", "-X", method, "-d", json.dumps(body),
+                        f"https://127.0.0.1:{self.api}{path}"], capture_output=True, check=True)
 
-    def config(self):
-        reply = subprocess.run(["curl", "-fsSk", "--noproxy", "*", f"https://127.0.0.1:{self.api}/config"],
+    def patch(self, change):
+        """Changes Patroni's dynamic configuration, as an admin would."""
+        self.send("PATCH", "/config", change)
+
+    def get(self, path):
+        reply = subprocess.run(["curl", "-fsSk", "--noproxy", "*", f"https://127.0.0.1:{self.api}{path}"],
                                capture_output=True, check=False)
         return json.loads(reply.stdout or "{}")
+
+    def config(self):
+        return self.get("/config")
+
+    def leads(self):
+        return bool(self.get("/leader"))
 
     def ask(self, statement):
         return query(self.sql, statement)
@@ -163,6 +179,30 @@ class Cluster:
 
     def is_followed(self):
         return self.ask("select 1 from pg_stat_replication where state = 'streaming' and application_name like '%-db'")
+
+
+class Cluster(Member):
+    """A cluster's first member, and its etcd."""
+
+    def __init__(self, directory, region, round_trip_ms, wrapper):
+        etcd, etcd_peer = free_ports(2)
+        super().__init__(directory / region, region, f"{region}-db", etcd, round_trip_ms, wrapper)
+        self.others = []  # further members
+        url, peer_url = f"http://127.0.0.1:{self.etcd}", f"http://127.0.0.1:{etcd_peer}"
+        self.store = Process("etcd", [*wrapper, *ENDS_WITH_US, "etcd", f"--data-dir={self.directory}/etcd",
+                                      f"--listen-client-urls={url}", f"--advertise-client-urls={url}",
+                                      f"--listen-peer-urls={peer_url}", f"--initial-advertise-peer-urls={peer_url}",
+                                      f"--initial-cluster=default={peer_url}"], self.directory / "etcd.log")
+
+    def start(self):
+        self.store.start()
+        super().start()
+
+    def kill(self):
+        for member in self.others:
+            member.kill()
+        super().kill()
+        self.store.kill()
 
 
 class Pair:
@@ -208,6 +248,26 @@ class Pair:
         return subprocess.run([*(program or [self.programs / "patroni"]), *arguments], text=True, capture_output=True,
                               env={"NOCTUA_TO": active, "NOCTUA_MOVE_KIND": kind, "PATH": "/usr/bin", **environment},
                               check=False, timeout=2 * START_S)
+
+    def add_member(self, cluster, tags=None):
+        """Starts a replica in a running cluster, and lists it in the program's configuration."""
+        name = f"{cluster.member}{len(cluster.others) + 2}"
+        member = Member(self.directory / name, cluster.region, name, cluster.etcd, 2, ())
+        cluster.others.append(member)
+        member.configure(tags)
+        member.start()
+        settings, heading = self.directory / "patroni.conf", f"[{cluster.region}]\n"
+        settings.write_text(settings.read_text().replace(
+            heading, f"{heading}{name} = https://127.0.0.1:{member.far_api} 127.0.0.1:{member.far_sql}\n"))
+        wait_until(lambda: member.ask("select 1 from pg_stat_wal_receiver where status = 'streaming'"), START_S,
+                   f"the member streams: see {member.patroni.log}")
+        return member
+
+    def read(self, region, keys="switchover_obstacle"):
+        """Returns a reading. A node lists `warnings` only now and then."""
+        done = self.run("status", region, NOCTUA_KEYS=keys)
+        assert done.returncode == 0, done.stderr
+        return json.loads(done.stdout)
 
     def use_sql_login(self):
         (self.directory / "sql_login").write_text("postgres:\n")

@@ -1,6 +1,5 @@
 """The program `patroni` by itself, with real Patroni clusters: interruptions, the user's settings, and the way back."""
 
-import json
 import signal
 import sys
 
@@ -64,7 +63,7 @@ def assert_is_in_order(pair, primary, writers):
     assert acknowledged <= primary.rows()
     for cluster in (primary, standby):
         config = cluster.config()
-        assert not {"pause", "noctua_hold"} & config.keys()
+        assert not {"pause", "noctua_hold", "noctua_overrides"} & config.keys()
         assert config["postgresql"]["parameters"] == {"wal_keep_size": "256MB", "wal_sender_timeout": "70s"}
 
 
@@ -114,6 +113,8 @@ def test_a_change_that_patroni_never_stores_fails_with_its_cause(pair):
 
 
 def test_a_drill_keeps_the_users_settings(pair):
+    settings = pair.directory / "patroni.conf"
+    settings.write_text(settings.read_text().replace("[settings]\n", '[settings]\nslot = "noctua" ; as usual\n'))
     own = {"restore_command": "false", "create_replica_methods": ["basebackup"]}
     pair.west.patch({"standby_cluster": own})
     for region in (WEST, EAST):
@@ -155,7 +156,7 @@ def test_a_silent_member_isnt_taken_for_stopped(pair):
 
 def test_the_set_up_is_examined_only_for_a_node_that_asks(pair):
     def warnings(region):
-        return " ".join(json.loads(pair.run("status", region, NOCTUA_KEYS="role warnings").stdout).get("warnings", ["?"]))
+        return " ".join(pair.read(region, "role warnings")["warnings"])
 
     pair.use_sql_login()
     assert "warnings" not in succeeds(pair.run("status", EAST))
@@ -163,16 +164,13 @@ def test_the_set_up_is_examined_only_for_a_node_that_asks(pair):
     for cluster in pair.clusters.values():
         cluster.patch({"postgresql": {"parameters": {"max_slot_wal_keep_size": "1GB"}}})
     wait_until(lambda: not warnings(EAST) and not warnings(WEST), 60, "a good set-up has no warning")
-    pair.east.patch({"postgresql": {"parameters": {"synchronous_standby_names": "ANY 2 (a, b)",
-                                                   "synchronous_commit": "local"}}})
-    pair.west.patch({"synchronous_mode": True, "synchronous_mode_strict": True, "ignore_slots": [{"type": "logical"}],
-                     "postgresql": {"use_pg_rewind": False, "use_slots": False},
+    pair.west.patch({"ignore_slots": [{"type": "logical"}], "postgresql": {"use_slots": False},
                      "standby_cluster": {"recovery_min_apply_delay": "5min"}})
-    words = ("strict", "use_pg_rewind", "apply_delay", "use_slots", "logical")
+    words = ("apply_delay", "use_slots", "logical")
     wait_until(lambda: all(word in warnings(WEST) for word in words), 60, "the warnings")
-    wait_until(lambda: "synchronous_standby_names" in warnings(EAST), 60, "the warning")
+    assert not {"obstacle", "switchover_obstacle"} & pair.read(WEST).keys()
+
+    # A node that doesn't know the key `switchover_obstacle` would reject the reading, so it gets a warning instead.
     (pair.directory / "login").write_text("noctua:wrong")
-    assert "401" in warnings(EAST)
-    settings = pair.directory / "patroni.conf"
-    settings.write_text(settings.read_text().replace(pair.east.member, "renamed"))
-    assert f"patroni.conf lacks {pair.east.member}" in warnings(EAST)
+    wait_until(lambda: "401" in warnings(EAST), 60, "the warning")
+    assert pair.read(EAST, "warnings").keys() == {"role", "position", "followers", "warnings"}
