@@ -96,12 +96,11 @@ test-mongo: ## all tests with replica sets, the test world's and real ones; MONG
 	@NOCTUA_MONGO=all deploy/bootstrap/servers mongodb mongosh -- $(PYTEST) \
 	    tests/integration/mongo/test_mongo_*.py tests/integration/world/test_world_mongo.py -n 2
 
-test-postgres: ## all tests on real Patroni, with 20 switchovers under load, as root; twenty minutes
+test-postgres: ## all tests on real Patroni, with 20 switchovers under load, as root; half an hour
 	@deploy/bootstrap/install test-real
 	@deploy/bootstrap/configure debug
 	@$(NINJA) -C build/debug integration
-	@NOCTUA_SWITCHOVERS=20 $(PYTEST) -rP -n 2 tests/integration/databases/test_patroni.py \
-	    tests/integration/databases/test_patroni_program.py
+	@NOCTUA_SWITCHOVERS=20 $(PYTEST) -rP -n 2 tests/integration/databases/test_patroni*.py
 
 test-year: ## the events of an ordinary year, in a shop of real programs, as root; within 40 minutes
 	@deploy/bootstrap/install test-year
