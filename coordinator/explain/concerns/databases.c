@@ -97,6 +97,28 @@ static void offer_standby(const struct facts *facts, uint32_t service,
     }
 }
 
+/* A restart or another tool, such as Redis Sentinel, may have made the promoted database read-only
+ * again. It still has the newest data, unless it follows a primary, or a primary is newer than the
+ * failover. Returns whether the concern now advises the runbook that promotes it. */
+static bool offer_promotion(const struct facts *facts, uint32_t service,
+                            const struct database_view *view, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    const struct database_reading *own = &view->regions[s->active];
+    uint32_t left = 0;
+    for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
+        left |= strayed_was_left_by_failover(facts, service, r) ? region_bit(r) : 0;
+    }
+    if (own->role != DATABASE_CHANGING || database_has_obstacle(own) || left == 0 ||
+        (view->primaries & ~left) != 0 || execution_is_moving(&s->execution)) {
+        return false;
+    }
+    concern_say(concern->text,
+                ". If a restart or another tool has undone the failover's promotion, repeat it");
+    concern_advise(concern,
+                   ADVICE(run, s->name, facts->state->spec.services[service].before_switch));
+    return true;
+}
+
 /* The caller's `concern->alarm` says which of the three problems to look for. */
 bool concern_database_roles(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
@@ -118,7 +140,8 @@ bool concern_database_roles(const struct facts *facts, uint32_t service, struct 
             database_say_role(facts, service, d, s->active, &view.regions[s->active],
                               concern->text);
         }
-        if (concern->alarm == ALARM_NO_PRIMARY) {
+        if (concern->alarm == ALARM_NO_PRIMARY &&
+            !offer_promotion(facts, service, &view, concern)) {
             offer_standby(facts, service, &view, concern);
         }
         if (concern->alarm == ALARM_PRIMARY_ELSEWHERE) {
@@ -130,6 +153,8 @@ bool concern_database_roles(const struct facts *facts, uint32_t service, struct 
             }
             if (concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, primary)) {
                 concern_advise(concern, ADVICE(switchover, s->name, there));
+            } else {
+                (void)offer_promotion(facts, service, &view, concern);
             }
         }
         if (spec->mode == MODE_OBSERVE && concern->alarm != ALARM_TWO_PRIMARIES) {

@@ -105,6 +105,13 @@ static bool find_departure(const struct state *state, uint32_t service, uint32_t
     return false;
 }
 
+bool strayed_was_left_by_failover(const struct facts *facts, uint32_t service, uint32_t region) {
+    enum execution_kind departure;
+    return region != facts->state->services[service].active &&
+           find_departure(facts->state, service, region, &departure) &&
+           departure == EXECUTION_FAILOVER && find_other_region(facts, service) == NONE_INDEX;
+}
+
 /* Where the service's newest data is, while the records point to a region that isn't active. */
 enum newest_data {
     DATA_STAYED,

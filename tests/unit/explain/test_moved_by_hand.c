@@ -162,6 +162,26 @@ TEST(test_the_primary_that_a_failover_has_left_is_not_adopted, SHOWN) {
     expect_page(HARMFUL "us-east-1 looks down", EXPLAIN);
 }
 
+/* Sentinel has made the promoted server a replica, which kept its data. */
+TEST(test_a_promotion_that_was_undone_is_repeated_unless_users_have_moved, SHOWN) {
+    const char *promote = "noctuactl run nocturnal prepare";
+    const struct database_reading changing = {.role = DATABASE_CHANGING};
+    open_with(WITH_RUNBOOK);
+    watch_database(changing, (struct database_reading){.role = DATABASE_PRIMARY});
+    pass(all_up, 2);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    assert_string_equal(find_page(ALARM_PRIMARY_ELSEWHERE)->command, "noctuactl status nocturnal");
+    add_to_history(EXECUTION_FAILOVER, "us-west-2", "us-east-1");
+    assert_string_equal(find_page(ALARM_PRIMARY_ELSEWHERE)->command, promote);
+    point_records_to("us-west-2");
+    assert_string_equal(find_page(ALARM_PRIMARY_ELSEWHERE)->command, "noctuactl status nocturnal");
+
+    watch_database(changing, silent);
+    pass(all_up, 2);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    assert_string_equal(find_page(ALARM_NO_PRIMARY)->command, promote);
+}
+
 /* The failover has switched DNS, and still waits for copies. The history doesn't have it yet. */
 TEST(test_the_primary_that_an_open_failover_has_left_is_not_adopted, SHOWN) {
     watch_database(primary, primary);

@@ -24,6 +24,10 @@ struct strayed {
  */
 bool strayed_find(const struct facts *facts, uint32_t service, struct strayed *ret);
 
+/* Whether a failover has left the region, and the records show no later move by hand. A primary in
+ * that region is then a stale one. */
+bool strayed_was_left_by_failover(const struct facts *facts, uint32_t service, uint32_t region);
+
 /* Ends the concern's text with the condition for the adoption, and advises that adoption. If there
  * is no adoption, or if the data is in doubt, advises `noctuactl explain`. */
 void strayed_advise(const struct facts *facts, uint32_t service, const struct strayed *strayed,
