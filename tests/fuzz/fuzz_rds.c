@@ -57,6 +57,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         length = end != NULL ? (size_t)(end - data) - at : size - at;
         add_page(&facts, (const char *)data + at, length);
     }
+    facts.is_detached = rds_is_global(&facts) && facts.candidate_count > 0 &&
+                        rds_find_member(&facts, facts.region) == NULL;
     assert(facts.member_count <= RDS_MEMBER_MAX);
     assert(!rds_is_following(&facts) || rds_role(&facts) == DATABASE_STANDBY);
     assert(facts.candidate_count <= RDS_CANDIDATE_MAX);
