@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "plan_rules.h"
+#include "core/move.h"
 #include "core/policy.h"
 #include "core/standing.h"
 
@@ -112,7 +113,9 @@ bool service_databases_await_promotion(const struct service_databases *databases
         lacks_primary =
             lacks_primary || (database->regions[region].needs_primary && database->primaries == 0);
     }
-    return lacks_primary && state->services[service].ruling.regions[region].fell_with_users &&
+    const struct service *s = &state->services[service];
+    return lacks_primary && s->ruling.regions[region].fell_with_users &&
+           !standing_is_alive(standing_by_votes(state, service, move_users_region(s))) &&
            !standing_is_alive(standing_by_votes(state, service, region)) &&
            !region_is_silent(state, region);
 }

@@ -125,7 +125,7 @@ static enum error_code read_key(struct parse *parse, const char *key, const json
     }
     return error_set(error, ERROR_PROTOCOL,
                      "the program's output is wrong: `%.24s` is none of these keys: %s", key,
-                     DATABASE_KEYS_WITH_WARNINGS);
+                     DATABASE_KEYS_ALL);
 }
 
 static enum error_code read_object(struct parse *parse, json_t *object, struct error *error) {

@@ -9,9 +9,10 @@
 
 /* The value of NOCTUA_KEYS. Older nodes refuse keys that they don't know, so a program prints a
  * newer key only if this variable names it. */
-#define DATABASE_KEYS                                                                              \
-    "role position lag_ms lag_age_ms followers obstacle switchover_obstacle one_way needs_primary"
-#define DATABASE_KEYS_WITH_WARNINGS DATABASE_KEYS " warnings"
+#define DATABASE_KEYS "role position lag_ms lag_age_ms followers obstacle one_way"
+#define DATABASE_KEYS_OF_LIMITS " switchover_obstacle needs_primary" /* FEATURE_DATABASE_LIMITS */
+#define DATABASE_KEYS_OF_EXAMINATION " warnings"
+#define DATABASE_KEYS_ALL DATABASE_KEYS DATABASE_KEYS_OF_LIMITS DATABASE_KEYS_OF_EXAMINATION
 
 /* The result of one run of the program. */
 struct database_answer {

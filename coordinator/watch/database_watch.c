@@ -123,6 +123,11 @@ static void begin_reading(struct database_watch *watch, struct watched *watched,
     if (examines) {
         examination->due_ms = watched->history.now_ms + EXAMINE_EVERY_MS;
     }
+    /* A program prints a warning instead of a key that the group's reports can't carry yet. */
+    char keys[sizeof DATABASE_KEYS_ALL];
+    (void)snprintf(keys, sizeof keys, "%s%s%s", DATABASE_KEYS,
+                   state_has(state, FEATURE_DATABASE_LIMITS) ? DATABASE_KEYS_OF_LIMITS : "",
+                   examines ? DATABASE_KEYS_OF_EXAMINATION : "");
     const struct program_request request = {
         .id = "",
         .command = spec->databases[watched->database].program,
@@ -134,7 +139,7 @@ static void begin_reading(struct database_watch *watch, struct watched *watched,
         .epoch = state->services[watched->service].epoch,
         .uses_proxy = watch->config->programs_use_proxy,
         .secret_variables = watch->secret_variables.data,
-        .keys = examines ? DATABASE_KEYS_WITH_WARNINGS : DATABASE_KEYS,
+        .keys = keys,
         .confirm_ms = spec->policy.confirm_ms,
     };
     struct reader *reader = &watched->readers[region];

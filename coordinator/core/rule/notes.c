@@ -169,11 +169,12 @@ static bool is_same_outage(const struct situation *is) {
  * its outage, so a promotion there would lose writes and serve nobody. */
 static bool find_fell_with_users(const struct situation *is, uint32_t r) {
     const struct region_facts *region = &is->regions[r];
-    if (r == is->users || !is_voted_down(is, r) || !is_same_outage(is)) {
+    if (r == is->users || !is_voted_down(is, r) || have_users_moved(is)) {
         return false;
     }
-    return is->last->regions[r].fell_with_users ||
-           (region->needs_primary && region->standing == STANDING_FAILING);
+    bool falls_now = region->needs_primary && region->standing == STANDING_FAILING &&
+                     is_voted_down(is, is->users);
+    return falls_now || is->last->regions[r].fell_with_users;
 }
 
 /* Returns the new value of `url_has_worked`, which lasts as long as the region's outage. */

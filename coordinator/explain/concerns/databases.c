@@ -84,7 +84,7 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
 
 /* Only checks start a failover, so a person must decide about a database that has died alone. The
  * lag is too old for its gate by now, and `plan` shows the possible loss and the command. */
-static void offer_standby(const struct facts *facts, uint32_t service,
+static bool offer_standby(const struct facts *facts, uint32_t service,
                           const struct database_view *view, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     for (uint32_t r = 0; r < REGION_MAX && !execution_is_moving(&s->execution); r++) {
@@ -92,15 +92,16 @@ static void offer_standby(const struct facts *facts, uint32_t service,
             const char *there = region_name(facts->state, r);
             concern_say(concern->text, ". If it doesn't return, a failover can promote %s", there);
             concern_advise(concern, ADVICE(plan, s->name, there));
-            return;
+            return true;
         }
     }
+    return false;
 }
 
-/* A restart or another tool, such as Redis Sentinel, may have made the promoted database read-only
- * again. It still has the newest data, unless it follows a primary, or a primary is newer than the
- * failover. Returns whether the concern now advises the runbook that promotes it. */
-static bool offer_promotion(const struct facts *facts, uint32_t service,
+/* A restart or another tool, such as Redis Sentinel, may have made a promoted database read-only
+ * again. It keeps the newest data, unless the region that the failover has left has followed since.
+ * A database that follows is read as a standby, and has a lag if it takes over. */
+static void offer_promotion(const struct facts *facts, uint32_t service,
                             const struct database_view *view, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct database_reading *own = &view->regions[s->active];
@@ -110,13 +111,12 @@ static bool offer_promotion(const struct facts *facts, uint32_t service,
     }
     if (own->role != DATABASE_CHANGING || database_has_obstacle(own) || left == 0 ||
         (view->primaries & ~left) != 0 || execution_is_moving(&s->execution)) {
-        return false;
+        return;
     }
     concern_say(concern->text,
                 ". If a restart or another tool has undone the failover's promotion, repeat it");
     concern_advise(concern,
                    ADVICE(run, s->name, facts->state->spec.services[service].before_switch));
-    return true;
 }
 
 /* The caller's `concern->alarm` says which of the three problems to look for. */
@@ -140,9 +140,8 @@ bool concern_database_roles(const struct facts *facts, uint32_t service, struct 
             database_say_role(facts, service, d, s->active, &view.regions[s->active],
                               concern->text);
         }
-        if (concern->alarm == ALARM_NO_PRIMARY &&
-            !offer_promotion(facts, service, &view, concern)) {
-            offer_standby(facts, service, &view, concern);
+        if (concern->alarm == ALARM_NO_PRIMARY && !offer_standby(facts, service, &view, concern)) {
+            offer_promotion(facts, service, &view, concern);
         }
         if (concern->alarm == ALARM_PRIMARY_ELSEWHERE) {
             uint32_t primary = (uint32_t)__builtin_ctz(view.primaries);
@@ -153,8 +152,8 @@ bool concern_database_roles(const struct facts *facts, uint32_t service, struct 
             }
             if (concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, primary)) {
                 concern_advise(concern, ADVICE(switchover, s->name, there));
-            } else {
-                (void)offer_promotion(facts, service, &view, concern);
+            } else if (!view.regions[primary].has_lag) {
+                offer_promotion(facts, service, &view, concern);
             }
         }
         if (spec->mode == MODE_OBSERVE && concern->alarm != ALARM_TWO_PRIMARIES) {

@@ -413,6 +413,38 @@ TEST(test_a_primary_whose_death_is_read_late_still_explains_the_standbys_outage,
     assert_true(play_lead(group, 10));
 }
 
+TEST(test_a_short_recovery_of_home_does_not_explain_the_standbys_outage_away, PLAY) {
+    struct group *group = fall_together(primary, 5);
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    play_vote(group, EAST, OPINION_UP);
+    group->database[EAST] = unknown;
+    assert_false(play_lead(group, 2 * CONFIRM_S));
+    struct gate_reading gates[GATE_COUNT];
+    assert_int_equal(policy_read_gates(group->state, &group->input, 0, WEST, false, 0, NULL, gates),
+                     GATE_BIT(GATE_TARGET_HEALTHY));
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_true(play_lead(group, CONFIRM_S + 5));
+}
+
+TEST(test_a_new_leader_without_readings_does_not_give_up_such_a_standby, PLAY) {
+    struct group *group = fall_together(unknown, 5);
+    assert_true(play_lead(group, CONFIRM_S + 5));
+    play_until(group, STEP_BEFORE_SWITCH);
+    memset(group->database, 0, sizeof group->database);
+    assert_false(play_lead(group, 10));
+    assert_int_equal(group_service(group)->ruling.to, WEST);
+}
+
+TEST(test_a_failover_to_such_a_standby_is_undone_if_only_home_recovers, PLAY) {
+    struct group *group = fall_together(unknown, 5);
+    assert_true(play_lead(group, CONFIRM_S + 5));
+    (void)play_begin_run(group);
+    group->database[EAST] = primary;
+    play_vote(group, EAST, OPINION_UP);
+    assert_true(play_lead(group, 8 * CONFIRM_S));
+    assert_int_equal(group_execution(group)->to, EAST);
+}
+
 TEST(test_a_standby_that_was_dead_before_its_primary_is_not_promoted, PLAY) {
     assert_false(play_lead(fall_together(unknown, 2 * CONFIRM_S), 4 * CONFIRM_S));
 }

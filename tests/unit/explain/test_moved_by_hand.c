@@ -180,6 +180,12 @@ TEST(test_a_promotion_that_was_undone_is_repeated_unless_users_have_moved, SHOWN
     pass(all_up, 2);
     scene_facts(&group, LEADER_PLACE, &facts);
     assert_string_equal(find_page(ALARM_NO_PRIMARY)->command, promote);
+
+    watch_database(changing, standby); /* the old primary has followed since */
+    pass(all_up, 2);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    assert_string_equal(find_page(ALARM_NO_PRIMARY)->command,
+                        "noctuactl plan nocturnal --to us-west-2");
 }
 
 /* The failover has switched DNS, and still waits for copies. The history doesn't have it yet. */

@@ -67,7 +67,7 @@ struct region_notes {
      * may have missed the move's request to scale up. */
     bool was_dead;
     /* A database in the region needs its primary, and the region's outage began no earlier than
-     * `confirm` before that of the users' region. Both outages still last. */
+     * `confirm` before that of the users' region. The region's own outage still lasts. */
     bool fell_with_users;
     uint64_t failed_ms; /* when a cut-over to the region was given up because a step had failed */
     /* Until this time, an outage of the region is blamed on Noctua's own steps, and doesn't count

@@ -50,8 +50,9 @@ bool service_databases_are_silent(const struct service_databases *databases, uin
 /* Whether a watched database in the region may answer no query while its primary is down. */
 bool service_databases_need_primary(const struct service_databases *databases, uint32_t region);
 /* Whether the region is voted down, and only a promotion is needed to bring it back, as far as
- * Noctua can tell: the region fell together with the users' region, its nodes report, and one of
- * its databases needs a primary that no node reads. A failover may then lead there. */
+ * Noctua can tell: the region fell together with the users' region, which is down too, its nodes
+ * report, and one of its databases needs a primary that no node reads. A failover may then lead
+ * there. */
 bool service_databases_await_promotion(const struct service_databases *databases,
                                        const struct state *state, uint32_t service,
                                        uint32_t region);
