@@ -231,7 +231,9 @@ def test_a_slow_store_is_an_obstacle_only_once_patroni_has_lost_it(pair):
     pair.west.store.signal(signal.SIGSTOP)
     assert "obstacle" not in pair.read(WEST)
     pair.west.store.kill()
-    wait_until(lambda: "obstacle" in pair.read(WEST), postgres.START_S, "the obstacle")
+    wait_until(lambda: pair.west.get("/patroni").get("cluster_unlocked"), postgres.START_S, "Patroni notices")
+    for _ in range(10):  # requests that wait for the store would use up the threads of Patroni's API
+        assert "obstacle" in pair.read(WEST)
 
 
 def test_a_members_own_file_cant_undo_the_hold(pair):
