@@ -240,19 +240,6 @@ static enum error_code check_regions(const struct spec *spec, uint32_t service,
     return ERROR_OK;
 }
 
-/* AWS goes on after a timeout, so the writer would move although the users stay. */
-static enum error_code check_time(const struct spec_runbook *runbook, uint32_t step,
-                                  struct error *error) {
-    if (runbook->steps[step].timeout_ms < PROMOTION_LEAST_MS ||
-        runbook->timeout_ms < PROMOTION_LEAST_MS) {
-        return error_set(error, ERROR_INVALID,
-                         "AWS may need many minutes, so give runbook %s and its step %u "
-                         "`timeout: 20m`",
-                         runbook->name, step + 1);
-    }
-    return ERROR_OK;
-}
-
 static enum error_code check_promotion(const struct spec_runbook *runbook,
                                        const struct rds_command *status, struct error *error) {
     for (uint32_t i = 0; i < runbook->step_count; i++) {
@@ -267,7 +254,13 @@ static enum error_code check_promotion(const struct spec_runbook *runbook,
         if (code != ERROR_OK || !command.promotes || !is_same_database(status, &command)) {
             continue;
         }
-        return check_time(runbook, i, error);
+        if (step->timeout_ms < PROMOTION_LEAST_MS || runbook->timeout_ms < PROMOTION_LEAST_MS) {
+            return error_set(error, ERROR_INVALID,
+                             "AWS may need many minutes, so give runbook %s and its step %u "
+                             "`timeout: 20m`",
+                             runbook->name, i + 1);
+        }
+        return ERROR_OK;
     }
     return error_set(error, ERROR_INVALID,
                      "runbook %s has no step `rds promote` with the same options as `rds status`",
@@ -332,9 +325,6 @@ bool rds_command_find_wrong_step(const struct spec *spec, uint32_t service, stru
         }
         if (code == ERROR_INVALID) {
             (void)error_prefix(ret, "step %u of %s", i + 1, runbook->name);
-            return true;
-        }
-        if (code == ERROR_OK && command.promotes && check_time(runbook, i, ret) != ERROR_OK) {
             return true;
         }
     }

@@ -71,14 +71,12 @@ TEST(test_each_mistake_is_named) {
     assert_non_null(strstr(said.message, "timeout: 10s"));
 }
 
-/* AWS goes on after the timeout, and the undo would be cut short too. */
-TEST(test_too_little_time_for_a_promotion_is_a_wrong_step) {
+/* A wrong step raises an alarm, and many promotions do end in less time. */
+TEST(test_little_time_for_a_promotion_is_only_a_warning) {
     struct error said;
-    doubt("rds status " ORDERS, "rds promote " ORDERS, "6m", "20m");
+    assert_non_null(
+        strstr(doubt("rds status " ORDERS, "rds promote " ORDERS, "6m", "5m"), "timeout: 20m"));
     assert_false(rds_command_find_wrong_step(spec, 0, &said));
-    doubt("rds status " ORDERS, "rds promote " ORDERS, "6m", "5m");
-    assert_true(rds_command_find_wrong_step(spec, 0, &said));
-    assert_non_null(strstr(said.message, "timeout: 20m"));
 }
 
 TEST(test_no_message_repeats_what_may_be_a_secret) {

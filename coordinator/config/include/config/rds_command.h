@@ -40,8 +40,8 @@ bool rds_command_doubt(const struct spec *spec, uint32_t service, uint32_t datab
                        struct error *ret_doubt);
 
 /* Returns true if the service's databases use `rds`, and a step of its `before_switch` calls that
- * program with wrong arguments, with too little time, or for a database that isn't watched. Such a
- * mistake shows in no reading, but only in a move. */
+ * program with wrong arguments, or for a database that isn't watched. Such a mistake shows in no
+ * reading, but only in a move. */
 bool rds_command_find_wrong_step(const struct spec *spec, uint32_t service, struct error *ret);
 
 #endif
