@@ -45,11 +45,18 @@ bool rds_versions_differ(const char *a, const char *b) {
     return a[0] != '\0' && b[0] != '\0' && !text_equal(a, b);
 }
 
+/* PostgreSQL's major version is one number, and that of the others two, as in "8.4". */
+bool rds_share_major_version(enum rds_engine engine, const char *a, const char *b) {
+    struct version of_a = read_version(a), of_b = read_version(b);
+    return of_a.major != 0 && of_a.major == of_b.major &&
+           (engine == RDS_AURORA_POSTGRESQL || of_a.minor == of_b.minor);
+}
+
 bool rds_versions_prevent_failover(enum rds_engine engine, const char *a, const char *b) {
     if (engine == RDS_OTHER_ENGINE || !rds_versions_differ(a, b)) {
         return false;
     }
-    return engine != RDS_AURORA_POSTGRESQL || read_version(a).major != read_version(b).major;
+    return engine != RDS_AURORA_POSTGRESQL || !rds_share_major_version(engine, a, b);
 }
 
 /* During an upgrade, the older of the secondary and the primary decides. */

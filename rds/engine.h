@@ -12,6 +12,8 @@ enum rds_engine rds_engine_of(const struct rds_facts *facts);
 
 /* Whether both versions are known, and differ. AWS then refuses a switchover with every engine. */
 bool rds_versions_differ(const char *a, const char *b);
+/* Whether both versions are known, and belong to one major version. */
+bool rds_share_major_version(enum rds_engine engine, const char *a, const char *b);
 /* Whether AWS refuses a failover, too, between clusters with these versions. */
 bool rds_versions_prevent_failover(enum rds_engine engine, const char *a, const char *b);
 

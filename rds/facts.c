@@ -10,6 +10,7 @@
 #include "aws/text.h"
 #include "aws/xml_document.h"
 #include "base/text.h"
+#include "engine.h"
 #include "health.h"
 
 #define LAG_VALUE_MAX 1e12
@@ -172,21 +173,49 @@ static void read_maintenance(struct rds_facts *facts, struct item resource) {
 
 /* --- detached clusters --- */
 
-static size_t count_shared(const char *a, const char *b) {
-    size_t count = 0;
-    while (a[count] != '\0' && a[count] == b[count]) {
-        count++;
-    }
-    return count;
+/* Returns the length of the word if the text begins with it, and otherwise 0. */
+static size_t match_word(const char *text, const char *word) {
+    size_t length = strlen(word);
+    return text_starts_with(text, word) && strcspn(text + length, "-") == 0 ? length : 0;
 }
 
-static size_t find_likeness(const struct rds_facts *facts, const char *name) {
-    size_t likeness = count_shared(name, facts->command->global_cluster);
-    for (uint32_t i = 0; i < facts->member_count; i++) {
-        size_t shared = count_shared(name, facts->members[i].name);
-        likeness = shared > likeness ? shared : likeness;
+/* Writes the name without its region, and without the words that only tell a cluster's role. All
+ * other words stay, even numbers, because `orders-2` and `orders-staging` are other databases. */
+static void find_stem(const char *name, const char *region, char ret[RDS_NAME_SIZE]) {
+    static const char *const roles[] = {"cluster", "dr",        "global", "primary",
+                                        "replica", "secondary", "standby"};
+    ret[0] = '\0';
+    while (*name != '\0') {
+        size_t length = match_word(name, region);
+        for (size_t i = 0; length == 0 && i < ARRAY_LENGTH(roles); i++) {
+            length = match_word(name, roles[i]);
+        }
+        if (length == 0) {
+            length = strcspn(name, "-");
+            (void)text_append(ret, RDS_NAME_SIZE, "-%.*s", (int)length, name);
+        }
+        name += length + strspn(name + length, "-");
     }
-    return likeness;
+}
+
+static bool has_fitting_name(const struct rds_facts *facts, const char *name) {
+    char stem[RDS_NAME_SIZE], other[RDS_NAME_SIZE];
+    find_stem(name, facts->region, stem);
+    find_stem(facts->command->global_cluster, facts->region, other);
+    for (uint32_t i = 0; !text_equal(stem, other) && i < facts->member_count; i++) {
+        find_stem(facts->members[i].name, facts->members[i].region, other);
+    }
+    return stem[0] != '\0' && text_equal(stem, other);
+}
+
+static bool has_tag(const struct rds_facts *facts, struct item cluster) {
+    for (struct item tag = first_in(cluster, "TagList"); tag.node != NULL; tag = next(tag)) {
+        if (is_named(tag, "Key", RDS_DETACHED_TAG) &&
+            is_named(tag, "Value", facts->command->global_cluster)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static bool may_be_detached(const struct rds_facts *facts, struct item cluster) {
@@ -201,23 +230,21 @@ static bool may_be_detached(const struct rds_facts *facts, struct item cluster) 
            (is_leaving || stands_alone);
 }
 
-/* If there are too many candidates, those with the least likeness are dropped. */
 static void read_candidate(struct rds_facts *facts, struct item cluster) {
-    struct rds_candidate candidate;
+    struct rds_candidates *candidates = &facts->candidates;
+    const char *name = text_of(cluster, "DBClusterIdentifier");
     if (!may_be_detached(facts, cluster)) {
         return;
     }
-    copy_line(candidate.name, sizeof candidate.name, text_of(cluster, "DBClusterIdentifier"));
-    candidate.likeness = find_likeness(facts, candidate.name);
-    for (uint32_t i = 0; i < facts->candidate_count; i++) {
-        if (candidate.likeness > facts->candidates[i].likeness) {
-            struct rds_candidate displaced = facts->candidates[i];
-            facts->candidates[i] = candidate;
-            candidate = displaced;
-        }
+    bool is_tagged = has_tag(facts, cluster);
+    if (is_tagged && !candidates->are_tagged) {
+        *candidates = (struct rds_candidates){.are_tagged = true};
     }
-    if (facts->candidate_count < RDS_CANDIDATE_MAX) {
-        facts->candidates[facts->candidate_count++] = candidate;
+    bool fits = !candidates->are_tagged && has_fitting_name(facts, name) &&
+                rds_share_major_version(rds_engine_of(facts), facts->global_version,
+                                        text_of(cluster, "EngineVersion"));
+    if ((is_tagged || fits) && candidates->count < ARRAY_LENGTH(candidates->names)) {
+        copy_line(candidates->names[candidates->count++], RDS_NAME_SIZE, name);
     }
 }
 

@@ -11,7 +11,8 @@
 #define RDS_MARKER_SIZE 2048
 /* AWS allows a global cluster 11 members, and an instance 15 replicas. */
 #define RDS_MEMBER_MAX 32
-#define RDS_CANDIDATE_MAX 16
+/* With this tag, people say that a cluster was detached from the global cluster in its value. */
+#define RDS_DETACHED_TAG "detached-from"
 
 /* What AWS plans for a cluster. */
 struct rds_maintenance {
@@ -29,10 +30,12 @@ struct rds_member {
     struct rds_maintenance maintenance;
 };
 
-/* A cluster that may have been detached from the global cluster. */
-struct rds_candidate {
-    char name[RDS_NAME_SIZE];
-    size_t likeness; /* how many first characters it shares with a name in the global cluster */
+/* The clusters that may have been detached from the global cluster: those with the tag if any has
+ * it, and otherwise those whose version and name fit. Two are enough to show a doubt. */
+struct rds_candidates {
+    char names[2][RDS_NAME_SIZE];
+    uint32_t count;
+    bool are_tagged;
 };
 
 /* A switchover or failover of a global cluster. */
@@ -59,12 +62,10 @@ struct rds_facts {
     char engine[RDS_WORD_SIZE], global_version[RDS_WORD_SIZE];
     char database_name[RDS_NAME_SIZE];
 
-    /* The region's cluster. If that is no member, the caller chooses it from the candidates, which
-     * are ordered by falling likeness. */
+    /* The region's cluster. If that is no member, the caller chooses it from the candidates. */
     char cluster[RDS_NAME_SIZE];
     bool is_detached;
-    struct rds_candidate candidates[RDS_CANDIDATE_MAX];
-    uint32_t candidate_count;
+    struct rds_candidates candidates;
 
     /* Of the region's cluster, or of its instance if the database has no global cluster. */
     char status[RDS_WORD_SIZE], version[RDS_WORD_SIZE];

@@ -24,8 +24,8 @@ static const char help[] =
     "  --help, --version\n"
     "\n"
     "`promote` makes the region in NOCTUA_TO the primary. It lets AWS lose writes\n"
-    "only if NOCTUA_MOVE_KIND is `failover`, or is `undo` while the writer is down\n"
-    "and Noctua votes its region dead.\n"
+    "only if NOCTUA_MOVE_KIND is `failover`, or is `undo` while Noctua votes the\n"
+    "writer's region dead, and the writer is down or AWS refuses every switchover.\n"
     "\n"
     "Exit status: 0 done, 1 failed, 2 wrong arguments.\n";
 

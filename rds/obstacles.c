@@ -28,9 +28,8 @@ static const char *worse_status(const struct rds_facts *facts) {
 
 static bool say_failed(char ret[DATABASE_OBSTACLE_SIZE], const char *status) {
     return say(ret, "AWS shows it as %s: %s", status,
-               text_starts_with(status, "stop")
-                   ? "start it"
-                   : "repair or replace it; its events in RDS say more");
+               text_starts_with(status, "stop") ? "start it"
+                                                : "repair it; its events in RDS say more");
 }
 
 static bool say_versions(char ret[DATABASE_OBSTACLE_SIZE], const struct rds_facts *facts,
@@ -51,15 +50,16 @@ bool rds_find_failure(const struct rds_facts *facts, char ret[DATABASE_OBSTACLE_
 
 /* --- every move --- */
 
-/* The status `error` isn't among these, because a replica may show it when its source has died.
- * Such a replica has no current lag, and that closes a gate if the source lives. */
+/* The statuses `error` and `terminated` aren't among these, because a replica may show them when
+ * its source has died or was deleted. Such a replica has no current lag, and that closes a gate if
+ * the source lives. */
 static bool find_replica_obstacle(const struct rds_facts *facts, char ret[DATABASE_OBSTACLE_SIZE]) {
     static const struct {
         const char *status, *cure;
     } rows[] = {
         {"stopped", "start the replication"},
-        {"replication stop point reached", "start the replication"},
-        {"terminated", "create the replica anew"},
+        {"replication stop point reached",
+         "start the replication, unless it was stopped to rescue data"},
         {"replication degraded", "find the database that gets no updates in its events in RDS"},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
@@ -85,24 +85,6 @@ static bool find_version_obstacle(const struct rds_facts *facts, char ret[DATABA
     return false;
 }
 
-/* DocumentDB's versions don't show the patch level, which must be equal too. AWS's way to find a
- * cluster that is behind is to look for a patch that waits there. */
-static bool find_uneven_patch(const struct rds_facts *facts, const struct rds_member *own,
-                              char ret[DATABASE_OBSTACLE_SIZE]) {
-    for (uint32_t i = 0; own->maintenance.is_read && i < facts->member_count; i++) {
-        const struct rds_member *other = &facts->members[i];
-        if (other->maintenance.is_read &&
-            other->maintenance.has_patch != own->maintenance.has_patch) {
-            bool is_own = own->maintenance.has_patch;
-            return say(ret,
-                       "an engine patch waits in %s but not in %s, and DocumentDB needs equal "
-                       "patch levels: apply the same patches in every region",
-                       is_own ? own->region : other->region, is_own ? other->region : own->region);
-        }
-    }
-    return false;
-}
-
 static bool find_secondary_obstacle(const struct rds_facts *facts, const struct rds_member *own,
                                     char ret[DATABASE_OBSTACLE_SIZE]) {
     bool is_documentdb = rds_engine_of(facts) == RDS_DOCUMENTDB;
@@ -118,8 +100,7 @@ static bool find_secondary_obstacle(const struct rds_facts *facts, const struct 
                         "`aws docdb apply-pending-maintenance-action` with the opt-in type "
                         "immediate or undo-opt-in");
     }
-    return find_version_obstacle(facts, ret) ||
-           (is_documentdb && find_uneven_patch(facts, own, ret));
+    return find_version_obstacle(facts, ret);
 }
 
 bool rds_find_obstacle(const struct rds_facts *facts, char ret[DATABASE_OBSTACLE_SIZE]) {
@@ -135,6 +116,25 @@ bool rds_find_obstacle(const struct rds_facts *facts, char ret[DATABASE_OBSTACLE
 }
 
 /* --- only a switchover --- */
+
+/* DocumentDB's versions don't show the patch level, which must be equal too. AWS's way to find a
+ * cluster that is behind is to look for a patch that waits there. That is only a guess, because AWS
+ * offers a patch region by region, and the levels stay equal until it is applied. */
+static bool find_uneven_patch(const struct rds_facts *facts, char ret[DATABASE_OBSTACLE_SIZE]) {
+    const struct rds_member *own = rds_find_member(facts, facts->region);
+    for (uint32_t i = 0; own != NULL && own->maintenance.is_read && i < facts->member_count; i++) {
+        const struct rds_member *other = &facts->members[i];
+        if (other->maintenance.is_read &&
+            other->maintenance.has_patch != own->maintenance.has_patch) {
+            bool is_own = own->maintenance.has_patch;
+            return say(ret,
+                       "an engine patch waits in %s but not in %s, so the patch levels may "
+                       "differ: apply the same patches in every region",
+                       is_own ? own->region : other->region, is_own ? other->region : own->region);
+        }
+    }
+    return false;
+}
 
 static bool find_primary_obstacle(const struct rds_facts *facts, char ret[DATABASE_OBSTACLE_SIZE]) {
     if (facts->is_detached) {
@@ -171,6 +171,9 @@ bool rds_find_switchover_obstacle(const struct rds_facts *facts, char ret[DATABA
     const char *version = writer->version[0] != '\0' ? writer->version : facts->global_version;
     if (rds_versions_differ(facts->version, version)) {
         return say_versions(ret, facts, writer->region, version);
+    }
+    if (rds_engine_of(facts) == RDS_DOCUMENTDB && find_uneven_patch(facts, ret)) {
+        return true;
     }
     return rds_health_of(worse_status(facts)) == RDS_BUSY &&
            say(ret, "AWS shows it as '%s': wait until it is available", worse_status(facts));

@@ -2,7 +2,8 @@
  * writes the cause and then the cure, and returns false if it knows of nothing.
  *
  * A needless obstacle leaves users in a dead region. So nothing that the primary's death can cause
- * is an obstacle to a failover, and neither is a fact that couldn't be read. */
+ * is an obstacle to a failover, and neither is a fact that couldn't be read. No cure discards a
+ * database, because that may be the only copy. */
 #ifndef RDS_OBSTACLES_H
 #define RDS_OBSTACLES_H
 

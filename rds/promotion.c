@@ -23,6 +23,9 @@
 #define OVERTAKE_AFTER_MS 30000
 #define AGAIN_FIRST_MS 2000
 #define AGAIN_LONGEST_MS 15000
+/* Each switchover that AWS accepts stops the writes, even if AWS then abandons it. */
+#define PAUSE_FIRST_MS 15000
+#define PAUSE_DOUBLINGS_MAX 3
 
 __attribute__((format(printf, 2, 3))) static struct rds_decision decision(enum rds_next next,
                                                                           const char *format, ...) {
@@ -73,10 +76,16 @@ static bool is_refused_for_long(const struct rds_promotion *p) {
 }
 
 /* A silent API doesn't prove that the writer is down, and failing checks don't prove it either. So
- * an undo needs both. */
+ * an undo needs both. RDS may call a dead writer `available`, and only refuse every switchover. */
 static bool may_lose_writes(const struct rds_promotion *p, uint64_t now_ms) {
-    return p->move == RDS_MOVE_FAILOVER || (p->move == RDS_MOVE_UNDO && p->is_writer_dead &&
-                                            has_lasted(p->source_down_ms, WRITER_DOWN_MS, now_ms));
+    bool is_down = has_lasted(p->source_down_ms, WRITER_DOWN_MS, now_ms) ||
+                   has_lasted(p->refused_since_ms, WRITER_DOWN_MS, p->last_refused_ms);
+    return p->move == RDS_MOVE_FAILOVER ||
+           (p->move == RDS_MOVE_UNDO && p->is_writer_dead && is_down);
+}
+
+static bool is_origin_outside(const struct rds_promotion *p, const struct rds_facts *there) {
+    return p->from != NULL && rds_find_member(there, p->from) == NULL;
 }
 
 /* --- the cases --- */
@@ -95,6 +104,18 @@ static struct rds_decision without_reading(struct rds_promotion *p, uint64_t now
     }
     return decision(has_lasted(p->unread_since_ms, REFUSED_FOR_MS, now_ms) ? RDS_GIVE_UP : RDS_WAIT,
                     "%s", p->trouble.message);
+}
+
+/* Returns the region that may have a second writer, or NULL. Only a switchover has read that
+ * region, because it may be dead. */
+static const char *find_other_writer(const struct rds_promotion *p, const struct rds_facts *there) {
+    if (p->move == RDS_MOVE_SWITCHOVER || !rds_is_global(there)) {
+        return NULL;
+    }
+    if (there->is_detached) {
+        return rds_promotion_writer(p, there);
+    }
+    return is_origin_outside(p, there) ? p->from : NULL;
 }
 
 static struct rds_decision as_writer(struct rds_promotion *p, const struct rds_facts *there,
@@ -120,6 +141,13 @@ static struct rds_decision as_writer(struct rds_promotion *p, const struct rds_f
         return decision(RDS_WAIT, "%s is the primary; making sure that no operation has begun",
                         there->region);
     }
+    const char *other = find_other_writer(p, there);
+    if (other != NULL) {
+        return decision(RDS_SUCCEED,
+                        "%s is the primary, but %s may also take writes, because no global cluster "
+                        "joins the two",
+                        there->region, other);
+    }
     return decision(RDS_SUCCEED, "%s is the primary", there->region);
 }
 
@@ -140,6 +168,21 @@ static bool may_ignore_operation(const struct rds_promotion *p, const struct rds
            (may_lose_writes(p, now_ms) && rds_has_failed_over(there));
 }
 
+/* Forgets the operation that AWS has abandoned, so that it counts only once. */
+static void begin_pause(struct rds_promotion *p, uint64_t now_ms) {
+    p->is_accepted = p->has_seen_operation = false;
+    p->paused_until_ms = now_ms + ((uint64_t)PAUSE_FIRST_MS << p->abandonments);
+    p->abandonments += p->abandonments < PAUSE_DOUBLINGS_MAX;
+}
+
+static struct rds_decision say_abandoned(const struct rds_promotion *p,
+                                         const struct rds_facts *there) {
+    return decision(may_give_up(p) ? RDS_GIVE_UP : RDS_WAIT,
+                    "AWS has abandoned the %s, and %s is still a secondary. The global cluster's "
+                    "events say why",
+                    p->change == RDS_FAIL_OVER ? "failover" : "switchover", there->region);
+}
+
 static struct rds_decision choose_request(struct rds_promotion *p, const struct rds_facts *there,
                                           const struct rds_facts *source, uint64_t now_ms) {
     if (!rds_is_global(there)) {
@@ -153,19 +196,18 @@ static struct rds_decision choose_request(struct rds_promotion *p, const struct 
     if (p->move == RDS_MOVE_UNDO && p->is_writer_dead && p->source_down_ms != 0) {
         return decision(RDS_WAIT, "the writer seems to be down; making sure");
     }
-    if (source == NULL) {
-        bool is_api_lost = has_lasted(p->source_down_ms, WRITER_DOWN_MS, now_ms);
-        return is_api_lost && !p->is_writer_dead && !may_give_up(p)
-                   ? request(p, RDS_TAKE_OVER, there->region, there->region)
-                   : without_reading(p, now_ms);
+    bool is_api_lost = has_lasted(p->source_down_ms, WRITER_DOWN_MS, now_ms);
+    if (source == NULL && (!is_api_lost || p->is_writer_dead || may_give_up(p))) {
+        return without_reading(p, now_ms);
     }
-    if (may_give_up(p) && (p->is_accepted || p->has_seen_operation)) {
-        return decision(RDS_GIVE_UP,
-                        "AWS has abandoned the switchover, and %s is still the writer. "
-                        "The global cluster's events say why",
-                        source->region);
+    if (p->is_accepted || p->has_seen_operation) {
+        begin_pause(p, now_ms);
     }
-    return request(p, RDS_SWITCH_OVER, source->region, there->region);
+    if (now_ms < p->paused_until_ms) {
+        return say_abandoned(p, there);
+    }
+    return source == NULL ? request(p, RDS_TAKE_OVER, there->region, there->region)
+                          : request(p, RDS_SWITCH_OVER, source->region, there->region);
 }
 
 /* Returns the operation that either reading shows, or NULL. */
@@ -175,10 +217,6 @@ static const struct rds_operation *find_operation(const struct rds_facts *there,
         return &there->operation;
     }
     return source != NULL && source->operation.is_running ? &source->operation : NULL;
-}
-
-static bool has_origin_left(const struct rds_promotion *p, const struct rds_facts *there) {
-    return p->from != NULL && rds_find_member(there, p->from) == NULL;
 }
 
 /* Returns false, and sets the error, if the request must not be sent. AWS would complete a failover
@@ -196,9 +234,9 @@ static bool is_fit(const struct rds_promotion *p, const struct rds_facts *there,
                         there->region, there->version, source->region, source->version);
         return false;
     }
-    if (p->move == RDS_MOVE_SWITCHOVER && has_origin_left(p, there)) {
+    if (p->move == RDS_MOVE_SWITCHOVER && is_origin_outside(p, there)) {
         (void)error_set(error, ERROR_REFUSED,
-                        "%s has left the global cluster, so RDS can't copy its writes to %s",
+                        "%s is no member of the global cluster, so RDS can't copy its writes to %s",
                         p->from, there->region);
         return false;
     }
@@ -254,8 +292,10 @@ static struct rds_decision as_standby(struct rds_promotion *p, const struct rds_
     if (p->is_forbidden || has_no_patience) {
         return decision(RDS_GIVE_UP, "%s", p->trouble.message);
     }
-    return now_ms < p->next_send_ms ? after_refusal(p, there)
-                                    : choose_request(p, there, source, now_ms);
+    /* The pause after a refused switchover doesn't hold the failover that replaces it. */
+    bool is_due =
+        now_ms >= p->next_send_ms || (p->change == RDS_SWITCH_OVER && may_lose_writes(p, now_ms));
+    return is_due ? choose_request(p, there, source, now_ms) : after_refusal(p, there);
 }
 
 /* A region that throttles or refuses a reading is alive. During an operation, the writer is
@@ -283,7 +323,7 @@ const char *rds_promotion_source(const struct rds_promotion *promotion,
     if (rds_is_writer(there)) {
         /* Only a global cluster keeps two of its members from both being writers. */
         bool are_apart =
-            !rds_is_global(there) || there->is_detached || has_origin_left(promotion, there);
+            !rds_is_global(there) || there->is_detached || is_origin_outside(promotion, there);
         return promotion->move == RDS_MOVE_SWITCHOVER && are_apart ? promotion->from : NULL;
     }
     const struct rds_member *writer = rds_find_writer(there);

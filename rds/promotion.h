@@ -30,7 +30,8 @@ struct rds_promotion {
     uint64_t overtake_ms;    /* when a failover may next be sent into a running switchover */
     uint64_t source_down_ms; /* since when the writer's region isn't read as primary */
     uint64_t next_send_ms;
-    uint32_t failures;
+    uint64_t paused_until_ms; /* no switchover is requested earlier, because AWS abandoned one */
+    uint32_t failures, abandonments;
     struct error trouble; /* why the last request or reading has failed */
 };
 

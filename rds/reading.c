@@ -28,43 +28,59 @@ static enum error_code describe(struct rds_api *api, enum rds_page page, const c
 
 /* --- one region --- */
 
-/* RDS keeps no record of a global cluster's former members. But CloudWatch keeps their lags, so a
- * cluster that never was a secondary can't be mistaken for one. If several global clusters were
- * taken apart, as after the loss of a region, the names decide. */
+/* A name alone doesn't show that a cluster ever was a secondary, but a lag in CloudWatch does. */
+static enum error_code confirm_candidate(struct rds_api *api, uint64_t deadline_ms,
+                                         const struct rds_facts *facts, struct error *error) {
+    const char *name = facts->candidates.names[0];
+    bool was_secondary = false;
+    enum error_code code =
+        rds_read_was_secondary(api, facts, name, deadline_ms, &was_secondary, error);
+    if (was_secondary) {
+        return ERROR_OK;
+    }
+    if (code == ERROR_OK) {
+        code = error_set(error, ERROR_CONFLICT, "no lag in CloudWatch shows it as a secondary");
+    }
+    (void)error_prefix(error, "if %.63s was detached, tag it " RDS_DETACHED_TAG "=%.63s", name,
+                       api->command->global_cluster);
+    return code;
+}
+
+/* RDS keeps no record of a global cluster's former members. A wrong cluster would end a failover
+ * without a writer, so every doubt is an error, which people settle with the tag. A tag needs no
+ * change of the spec, and so works in the middle of a move. */
 static enum error_code find_detached(struct rds_api *api, uint64_t deadline_ms,
                                      struct rds_facts *facts, struct error *error) {
     const char *global = api->command->global_cluster;
-    const struct rds_candidate *found = NULL;
+    const struct rds_candidates *found = &facts->candidates;
     struct call call = call_begin(facts->region, rds_page_action(RDS_PAGE_CANDIDATES), deadline_ms);
     enum error_code code = call_read_pages(api, &call, RDS_PAGE_CANDIDATES, facts, error);
-    for (uint32_t i = 0; code == ERROR_OK && i < facts->candidate_count; i++) {
-        const struct rds_candidate *candidate = &facts->candidates[i];
-        bool was_secondary = false;
-        if (found != NULL && candidate->likeness < found->likeness) {
-            break;
-        }
-        code =
-            rds_read_was_secondary(api, facts, candidate->name, deadline_ms, &was_secondary, error);
-        if (was_secondary && found != NULL) {
-            return error_set(error, ERROR_CONFLICT,
-                             "%.32s or %.32s may have left %.32s: build a global cluster from the "
-                             "right one",
-                             found->name, candidate->name, global);
-        }
-        found = was_secondary ? candidate : found;
-    }
     if (code != ERROR_OK) {
         return code;
     }
-    if (found == NULL) {
-        return error_set(error, ERROR_NOT_FOUND,
-                         "%.32s has no cluster in %s: add one, or correct `targets` or "
-                         "--global-cluster",
-                         global, facts->region);
+    if (found->count == 0) {
+        return error_set(
+            error, ERROR_NOT_FOUND,
+            "%.32s has no cluster in %s: add one, or tag a detached one " RDS_DETACHED_TAG
+            "=%.63s. Or correct `targets` or --global-cluster",
+            global, facts->region, global);
     }
-    facts->is_detached = true;
-    (void)TEXT_COPY(facts->cluster, found->name);
-    return ERROR_OK;
+    if (found->count > 1 && found->are_tagged) {
+        return error_set(error, ERROR_CONFLICT,
+                         "%.63s and %.63s have the tag " RDS_DETACHED_TAG ": remove it from one",
+                         found->names[0], found->names[1]);
+    }
+    if (found->count > 1) {
+        return error_set(error, ERROR_CONFLICT,
+                         "if %.63s or %.63s was detached, tag it " RDS_DETACHED_TAG "=%.63s",
+                         found->names[0], found->names[1], global);
+    }
+    code = found->are_tagged ? ERROR_OK : confirm_candidate(api, deadline_ms, facts, error);
+    if (code == ERROR_OK) {
+        facts->is_detached = true;
+        (void)TEXT_COPY(facts->cluster, found->names[0]);
+    }
+    return code;
 }
 
 static enum error_code read_global_cluster(struct rds_api *api, uint64_t deadline_ms,

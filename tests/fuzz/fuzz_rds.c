@@ -57,11 +57,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         length = end != NULL ? (size_t)(end - data) - at : size - at;
         add_page(&facts, (const char *)data + at, length);
     }
-    facts.is_detached = rds_is_global(&facts) && facts.candidate_count > 0 &&
+    facts.is_detached = rds_is_global(&facts) && facts.candidates.count > 0 &&
                         rds_find_member(&facts, facts.region) == NULL;
     assert(facts.member_count <= RDS_MEMBER_MAX);
     assert(!rds_is_following(&facts) || rds_role(&facts) == DATABASE_STANDBY);
-    assert(facts.candidate_count <= RDS_CANDIDATE_MAX);
+    assert(facts.candidates.count <= ARRAY_LENGTH(facts.candidates.names));
     assert(!rds_needs_primary(&facts) || rds_engine_of(&facts) != RDS_OTHER_ENGINE);
     if (rds_find_obstacle(&facts, obstacle) || rds_find_switchover_obstacle(&facts, obstacle)) {
         assert(fuzz_is_utf8(obstacle) && text_is_line(obstacle));

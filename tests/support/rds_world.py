@@ -29,6 +29,10 @@ def items(name, contents):
     return "".join(xml(**{name: content}) for content in contents)
 
 
+def tag_list(tags):
+    return items("Tag", [xml(Key=key, Value=value) for key, value in tags.items()])
+
+
 class Rds(http.server.ThreadingHTTPServer):
     request_queue_size = 128
     switchover_s = failover_s = promote_s = 4
@@ -56,6 +60,7 @@ class Rds(http.server.ThreadingHTTPServer):
         self.maintenance = {}  # region: the cluster's pending Action, and its OptInStatus
         self.modified = set()  # the regions whose clusters have a pending modification
         self.strangers = {}  # name: the fields of a cluster that every region has besides
+        self.tags = {}  # region: the tags of its cluster
         self.former_secondaries = set()  # the strangers that have had a lag
         self.settled_at = 0
         self.lock, self.is_over = threading.RLock(), threading.Event()
@@ -194,8 +199,10 @@ class Rds(http.server.ThreadingHTTPServer):
         own = xml(DBClusterIdentifier=f"orders-{region}", Status=self.status(region), Engine=self.engine,
                   EngineVersion=self.version_in(region), DBClusterMembers=items("DBClusterMember", members),
                   GlobalClusterIdentifier="" if region in state["detached"] else "orders",
-                  PendingModifiedValues=xml(Port=1) if region in self.modified else "")
-        others = [xml(**{"DBClusterIdentifier": name, "Engine": self.engine, "Status": "available", **fields})
+                  PendingModifiedValues=xml(Port=1) if region in self.modified else "",
+                  TagList=tag_list(self.tags.get(region, {})))
+        others = [xml(**{"DBClusterIdentifier": name, "Engine": self.engine, "EngineVersion": self.version,
+                         "Status": "available", **fields})
                   for name, fields in self.strangers.items() if "DBClusterIdentifier" not in form]
         return self.page(form, "DBClusters", "DBCluster", others + [own] * (region in self.regions))
 

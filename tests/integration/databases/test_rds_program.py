@@ -5,7 +5,7 @@ import subprocess
 
 import noctua
 import pytest
-from rds_world import Rds, arn
+from rds_world import Rds, arn, tag_list
 
 EAST, WEST, EU = noctua.REGIONS
 GLOBAL = ("--global-cluster", "orders")
@@ -109,6 +109,8 @@ def test_a_replica_that_was_stopped_is_an_obstacle_and_one_whose_source_died_is_
         rds.kill(EAST)
         assert "obstacle" not in obstacles(rds, WEST, REPLICA)
         rds.replication[WEST] = "terminated"
+        assert not read(rds, WEST, REPLICA).keys() & {"obstacle", "lag_ms"}
+        rds.replication[WEST] = "stopped"
         assert "would lose writes" in obstacles(rds, WEST, REPLICA)["obstacle"]
 
 
@@ -142,14 +144,22 @@ def test_an_older_node_is_warned_of_what_it_cannot_be_told():
 @pytest.mark.parametrize("change, words", [
     (lambda rds: rds.modified.add(WEST), "pending modification"),
     (lambda rds: rds.maintenance.update({WEST: ("os-upgrade", "next-maintenance")}), "undo-opt-in"),
-    (lambda rds: rds.maintenance.update({EAST: ("system-update", "")}), f"waits in {EAST} but not in {WEST}"),
-    (lambda rds: rds.maintenance.update({WEST: ("system-update", "")}), f"waits in {WEST} but not in {EAST}"),
     (lambda rds: rds.versions.update({EU: "8.0.0"}), f"{EU} 8.0.0")],
-    ids=["modification", "scheduled", "primary-behind", "secondary-behind", "third-region"])
+    ids=["modification", "scheduled", "third-region"])
 def test_what_keeps_documentdb_from_moving_is_an_obstacle(change, words):
     with Rds(noctua.REGIONS, **DOCUMENTDB) as rds:
         change(rds)
         assert words in obstacles(rds)["obstacle"] and not obstacles(rds, EAST)
+
+
+@pytest.mark.parametrize("region, words", [
+    (EAST, f"waits in {EAST} but not in {WEST}"), (WEST, f"waits in {WEST} but not in {EAST}"),
+    (EU, f"waits in {EU} but not in {WEST}")])
+def test_a_patch_that_waits_in_one_region_blocks_only_a_switchover(region, words):
+    with Rds(noctua.REGIONS, **DOCUMENTDB) as rds:
+        rds.maintenance[region] = ("system-update", "")
+        found = obstacles(rds)
+        assert found.keys() == {"switchover_obstacle"} and words in found["switchover_obstacle"]
 
 
 def test_maintenance_that_harms_no_move_is_no_obstacle():
@@ -200,23 +210,45 @@ def test_a_detached_cluster_is_a_primary_that_nobody_follows():
             assert status == 1 and "RDS can't copy" in said and not rds.changes()
 
 
-@pytest.mark.parametrize("fields, had_lag", [
-    ({}, False), ({"GlobalClusterIdentifier": "billing"}, True), ({"ReplicationSourceIdentifier": "other"}, True),
-    ({"Engine": "aurora-mysql"}, True), ({"DatabaseName": "billing"}, True)])
-def test_no_stranger_is_taken_for_a_detached_cluster(fields, had_lag):
+@pytest.mark.parametrize("name, fields", [
+    ("orders", {"GlobalClusterIdentifier": "billing"}), ("orders", {"ReplicationSourceIdentifier": "other"}),
+    ("orders", {"Engine": "aurora-mysql"}), ("orders", {"DatabaseName": "billing"}),
+    ("orders", {"EngineVersion": "13.4"}), ("billing", {}), ("orders-staging", {}), ("orders-2", {}),
+    (f"orders-{EU}-old", {}), (f"orders-{EU}0", {}), ("billing", {"TagList": tag_list({"detached-from": "billing"})})])
+def test_no_stranger_is_taken_for_a_detached_cluster_or_looked_up_in_cloudwatch(name, fields):
     with Rds() as rds:
-        rds.strangers = {"orders-copy": fields}
-        rds.former_secondaries = set(rds.strangers) if had_lag else set()
-        assert f"orders has no cluster in {EU}" in run(rds, "status", *GLOBAL, EU).stderr
+        rds.strangers, rds.former_secondaries = {name: fields}, {name}
+        said = run(rds, "status", *GLOBAL, EU).stderr[:SHOWN]
+        assert f"orders has no cluster in {EU}" in said and "detached-from=orders" in said
+        assert "GetMetricStatistics" not in [request.action for request in rds.requests]
 
 
-def test_two_clusters_that_fit_equally_are_not_guessed_between():
-    with Rds() as rds:
-        rds.strangers = {"orders-us-twin": {}}
-        rds.former_secondaries = set(rds.strangers)
+@pytest.mark.parametrize("change", [
+    lambda rds: rds.set(lag_s=None), lambda rds: rds.detach(EAST),
+    lambda rds: rds.fault("Get.*", "InternalFailure", 99), lambda rds: rds.strangers.update({"orders-secondary": {}})],
+    ids=["no-lag", "no-writer-left", "cloudwatch-fails", "twin"])
+def test_a_doubtful_cluster_is_named_and_a_tag_settles_the_doubt(change):
+    with Rds(source_dimension=True) as rds:
         rds.detach(WEST)
+        rds.strangers["billing"] = {}
+        assert read(rds, WEST)["role"] == "primary"
+        change(rds)
         done = run(rds, "status", *GLOBAL, WEST)
-        assert done.returncode == 1 and f"orders-us-twin or orders-{WEST} may have left" in done.stderr
+        assert done.returncode == 1, done
+        assert f"orders-{WEST}" in done.stderr[:SHOWN] and "tag it detached-from=orders" in done.stderr[:SHOWN]
+        rds.tags[WEST] = {"team": "shop", "detached-from": "orders"}
+        rds.requests.clear()
+        assert read(rds, WEST)["role"] == "primary"
+        assert "GetMetricStatistics" not in [request.action for request in rds.requests]
+
+
+def test_two_tagged_clusters_are_not_guessed_between():
+    with Rds() as rds:
+        rds.detach(WEST)
+        rds.tags[WEST] = {"detached-from": "orders"}
+        rds.strangers = {"clone": {"TagList": tag_list(rds.tags[WEST])}}
+        done = run(rds, "status", *GLOBAL, WEST)
+        assert done.returncode == 1 and f"clone and orders-{WEST} have the tag" in done.stderr
 
 
 def test_throttled_reads_are_repeated():
@@ -338,6 +370,7 @@ def test_a_promoted_replica_keeps_its_backups_or_gets_some(days, sent):
         assert rds.changes()[0].form.get("BackupRetentionPeriod") == sent
 
 
+@pytest.mark.slow
 def test_an_undo_moves_a_living_writer_without_loss():
     with Rds() as rds:
         rds.fault("Switchover.*", "InvalidDBClusterStateFault")

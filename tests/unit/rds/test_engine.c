@@ -36,6 +36,14 @@ TEST(test_only_aurora_postgresql_fails_over_between_versions) {
     }
 }
 
+TEST(test_what_a_major_version_is_depends_on_the_engine) {
+    assert_true(rds_share_major_version(RDS_AURORA_POSTGRESQL, "16.6", "16.8"));
+    assert_false(rds_share_major_version(RDS_AURORA_POSTGRESQL, "", ""));
+    assert_true(rds_share_major_version(RDS_AURORA_MYSQL, MYSQL_3 "10.2", MYSQL_3 "04.0"));
+    assert_false(
+        rds_share_major_version(RDS_AURORA_MYSQL, MYSQL_3 "10.2", "8.4.mysql_aurora.8.4.7"));
+}
+
 TEST(test_which_secondaries_need_their_primary) {
     /* The last version that does, and the first that doesn't. */
     static const char *const rows[][3] = {

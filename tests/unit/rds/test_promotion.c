@@ -112,7 +112,7 @@ TEST(test_a_standby_that_has_failed_or_stopped_replicating_is_an_obstacle) {
         {"replication stop point set", true, false},
         {"error", false, false},
         {"stopped", false, true},
-        {"terminated", false, true},
+        {"terminated", false, false},
         {"replication stop point reached", false, true},
         {"replication degraded", false, true},
     };
@@ -129,6 +129,14 @@ TEST(test_a_standby_that_has_failed_or_stopped_replicating_is_an_obstacle) {
     begin(RDS_MOVE_FAILOVER, &global);
     west.members[1].has_failed_to_resync = true;
     assert_true(rds_find_obstacle(&west, obstacle));
+}
+
+TEST(test_no_cure_discards_what_may_be_the_only_copy) {
+    char obstacle[DATABASE_OBSTACLE_SIZE];
+    begin(RDS_MOVE_FAILOVER, &replicas);
+    (void)TEXT_COPY(west.status, "storage-full");
+    assert_true(rds_find_obstacle(&west, obstacle));
+    assert_null(strstr(obstacle, "replace"));
 }
 
 TEST(test_a_restarting_secondary_blocks_only_a_switchover) {
@@ -251,17 +259,99 @@ TEST(test_no_failed_reading_ends_a_switchover_that_aws_has_accepted) {
     assert_int_equal(rds_promotion_decide(&promotion, NULL, NULL, now_ms + 600000).next, RDS_WAIT);
 }
 
-TEST(test_an_abandoned_way_back_is_requested_again) {
+/* AWS accepts the request that was just made, and ends the switchover with the old writer. */
+static void abandon(void) {
+    answer(RDS_ACCEPTED);
+    show_operation(WEST, false);
+    assert_int_equal(decide(3000), RDS_WAIT);
+    west.operation.is_running = false;
+    assert_int_equal(decide(30000), RDS_WAIT);
+    assert_non_null(strstr(made.words, "AWS has abandoned the switchover"));
+}
+
+TEST(test_an_abandoned_way_back_is_requested_again_after_growing_pauses) {
+    static const uint64_t pauses_ms[] = {15000, 30000, 60000, 120000, 120000};
     for (enum rds_move move = RDS_MOVE_SWITCHOVER; move <= RDS_MOVE_UNDO; move += 2) {
         begin(move, &global);
         promotion.leads_to_users = true;
         assert_sends(decide(0), RDS_SWITCH_OVER, EAST);
-        answer(RDS_ACCEPTED);
-        show_operation(WEST, false);
-        assert_int_equal(decide(3000), RDS_WAIT);
-        west.operation.is_running = false;
-        assert_sends(decide(30000), RDS_SWITCH_OVER, EAST);
+        for (size_t i = 0; i < ARRAY_LENGTH(pauses_ms); i++) {
+            abandon();
+            assert_int_equal(decide(pauses_ms[i] - 1), RDS_WAIT);
+            assert_sends(decide(1), RDS_SWITCH_OVER, EAST);
+        }
     }
+}
+
+TEST(test_the_pause_after_an_abandoned_switchover_holds_no_failover) {
+    begin(RDS_MOVE_UNDO, &global);
+    for (int i = 0; i < 4; i++) {
+        assert_sends(decide(120000), RDS_SWITCH_OVER, EAST);
+        abandon();
+    }
+    promotion.is_writer_dead = true;
+    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
+    assert_sends(decide_with(NULL, 60000), RDS_FAIL_OVER, WEST);
+}
+
+TEST(test_an_undo_fails_over_after_a_minute_of_refusals_if_the_writer_is_voted_dead) {
+    begin(RDS_MOVE_UNDO, &global);
+    promotion.is_writer_dead = true;
+    for (int i = 0; i <= 4; i++) {
+        assert_sends(decide(15000), RDS_SWITCH_OVER, EAST);
+        answer(RDS_REFUSED);
+    }
+    assert_sends(decide(0), RDS_FAIL_OVER, WEST);
+    answer(RDS_REFUSED);
+    assert_int_equal(decide(0), RDS_WAIT);
+    promotion.is_writer_dead = false;
+    assert_sends(decide(15000), RDS_SWITCH_OVER, EAST);
+}
+
+TEST(test_neither_throttling_nor_a_switchovers_refusals_allow_a_loss) {
+    for (enum rds_move move = RDS_MOVE_SWITCHOVER; move <= RDS_MOVE_UNDO; move += 2) {
+        begin(move, &global);
+        promotion.leads_to_users = promotion.is_writer_dead = true;
+        (void)answer_all(move == RDS_MOVE_UNDO ? RDS_THROTTLED : RDS_REFUSED);
+        assert_sends(decide(15000), RDS_SWITCH_OVER, EAST);
+    }
+}
+
+static void remove_member(uint32_t index) {
+    west.members[index] = west.members[--west.member_count];
+}
+
+static void assert_succeeds(const char *words) {
+    assert_int_equal(decide(0), RDS_WAIT);
+    assert_int_equal(decide(10000), RDS_SUCCEED);
+    assert_string_equal(made.words, words);
+}
+
+TEST(test_a_move_that_ends_beside_a_detached_writer_says_so) {
+    const char *both = WEST " is the primary, but " EAST
+                            " may also take writes, because no global cluster joins the two";
+    for (enum rds_move move = RDS_MOVE_FAILOVER; move <= RDS_MOVE_UNDO; move++) {
+        begin(move, &global);
+        make_west_the_writer();
+        assert_succeeds(WEST " is the primary");
+
+        begin(move, &global);
+        make_west_the_writer();
+        remove_member(0);
+        assert_succeeds(both);
+
+        begin(move, &global);
+        remove_member(1);
+        west.is_detached = true;
+        assert_succeeds(both);
+    }
+}
+
+TEST(test_no_switchover_begins_in_a_region_that_is_no_member) {
+    begin(RDS_MOVE_SWITCHOVER, &global);
+    promotion.from = "eu-west-1";
+    assert_gives_up(decide(0), "eu-west-1 is no member of the global cluster");
 }
 
 TEST(test_a_failover_overtakes_only_a_switchover_to_its_region) {
