@@ -100,6 +100,9 @@ class Server(Process):
         yield
         away.rename(self.file.parent)
 
+    def is_guarded(self):
+        return "noctua-guard" in self.setting("masteruser") + self.setting("masterauth") + self.file.read_text()
+
     def promotions(self):
         return self.text().count("MASTER MODE enabled")
 

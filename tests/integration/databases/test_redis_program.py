@@ -17,6 +17,8 @@ slow = pytest.mark.slow
 # The commands that the manual asks for.
 NOCTUA = "user noctua on >password +info +config +replicaof +pubsub\n"
 REPLICATOR = "user copier on >other +psync +replconf +ping\nmasteruser copier\nmasterauth other\n"
+# Sentinel bears a second primary for four publish periods. That is several looks here, so none can race with a drill.
+QUICK_PACE = ["INFO-PERIOD", 1000, "PUBLISH-PERIOD", 800]
 
 
 @pytest.fixture
@@ -43,6 +45,27 @@ def go_home(pair, rows):
     pair.move("switchover", EAST)
     pair.west.wait_to_follow(pair.east)
     assert pair.east.rows() == pair.west.rows() == rows
+
+
+def killing_client(directory):
+    """Returns a PATH whose redis-cli kills the program instead of sending request number FATAL, and its counter."""
+    client, counter = directory / "bin" / "redis-cli", directory / "requests"
+    client.parent.mkdir()
+    client.write_text(f'#!/bin/sh\necho >>{counter}\n[ "$(wc -l <{counter})" != "$FATAL" ] || exec kill -KILL $PPID\n'
+                      f'exec {shutil.which("redis-cli")} "$@"\n')
+    client.chmod(0o755)
+    return f"{client.parent}:/usr/bin:/bin", counter
+
+
+def run_quick_sentinel(pair):
+    sentinel = pair.run_sentinel("sentinel down-after-milliseconds shop 1000\n")
+    assert sentinel.ask("SENTINEL", "DEBUG", *QUICK_PACE) == "OK"
+    return sentinel
+
+
+def wait_for_election(sentinel, server):
+    wait_until(lambda: sentinel.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop").endswith(f"\n{server.port}"), 90,
+               f"Sentinel has elected {server.name}")
 
 
 # --- readings
@@ -170,17 +193,12 @@ def test_the_undo_of_a_killed_switchover_keeps_the_new_writes(pair):
 @pytest.mark.parametrize("every, then", [(9, "undo"), (1, "undo"), (1, "switchover")])
 def test_a_switchover_is_killed_before_any_request(tmp_path, every, then):
     """Whichever run comes next, the pair ends with one primary, all rows, and its own settings."""
-    client, counter = tmp_path / "bin" / "redis-cli", tmp_path / "requests"
-    client.parent.mkdir()
-    client.write_text(f'#!/bin/sh\necho >>{counter}\n[ "$(wc -l <{counter})" != "$FATAL" ] || exec kill -KILL $PPID\n'
-                      f'exec {shutil.which("redis-cli")} "$@"\n')
-    client.chmod(0o755)
+    path, counter = killing_client(tmp_path)
     with redis_servers.running(tmp_path, both=WITH_PASSWORD + "min-replicas-to-write 1\n") as pair:
         servers, home, away, rows = {EAST: pair.east, WEST: pair.west}, EAST, WEST, set()
         for fatal in itertools.count(every, every):
             counter.write_text("")
-            with pair.begin("promote", active=away, kind="switchover", FATAL=str(fatal),
-                            PATH=f"{client.parent}:/usr/bin:/bin") as program:
+            with pair.begin("promote", active=away, kind="switchover", FATAL=str(fatal), PATH=path) as program:
                 output = program.stdout.read()
             if program.returncode != -signal.SIGKILL:
                 assert program.returncode == 0 and fatal > 20, output
@@ -192,11 +210,79 @@ def test_a_switchover_is_killed_before_any_request(tmp_path, every, then):
                 home, away = away, home
             pair.move(then, home)
             servers[away].wait_to_follow(servers[home])
-            assert servers[home].rows() == rows and servers[away].setting("masteruser") == "", fatal
+            assert servers[home].rows() == rows and not any(server.is_guarded() for server in servers.values()), fatal
             assert [server.setting("min-replicas-to-write") for server in servers.values()] == ["1", "1"], fatal
 
 
+@slow
+def test_a_restart_with_replicaof_after_a_drill_erases_nothing(pair):
+    """The guard is off by then. The old primary lacks row 2, but gives no copy while its own link is down."""
+    east, west = pair.east, pair.west
+    west.arguments += f"--{pair.replicaof}".split()
+    pair.move("switchover", WEST)
+    assert not west.is_guarded() and west.add(1)
+    east.terminate(30)
+    assert west.add(2)
+    west.restart()
+    east.start()
+    wait_until(lambda: "NOMASTERLINK" in west.text(), 30, "the old primary refuses a copy")
+    assert west.rows() == {1, 2}
+    pair.move("", WEST)
+    east.wait_to_follow(west)
+    assert east.rows() == west.rows() == {1, 2}
+
+
 # --- failovers
+
+
+@slow
+@pytest.mark.parametrize("old_primary", ["dead", "alive"])
+def test_a_failover_is_killed_before_any_request(tmp_path, old_primary):
+    """A server that is read as primary takes writes, and the next run ends the failover."""
+    path, counter = killing_client(tmp_path)
+    with redis_servers.running(tmp_path, both=WITH_PASSWORD + "min-replicas-to-write 1\n") as pair:
+        servers, home, away = {EAST: pair.east, WEST: pair.west}, EAST, WEST
+        for fatal in itertools.count(1):
+            old, new = servers[home], servers[away]
+            if old_primary == "dead":
+                old.kill()
+            counter.write_text("")
+            with pair.begin("promote", active=away, kind="failover", FATAL=str(fatal), PATH=path) as program:
+                output = program.stdout.read()
+            if program.returncode != -signal.SIGKILL:
+                assert program.returncode == 0 and fatal > 10, output
+                return
+            assert new.takes_writes() == (pair.read(away)["role"] == "primary"), fatal
+            pair.move("failover", away)
+            assert new.add(fatal)
+            if old_primary == "dead":
+                old.start()
+            pair.run("follow", active=away)
+            old.wait_to_follow(new)
+            assert old.rows() == set(range(1, fatal + 1)) and not old.is_guarded() and not new.is_guarded(), fatal
+            assert [server.setting("min-replicas-to-write") for server in (old, new)] == ["1", "1"], fatal
+            home, away = away, home
+
+
+@slow
+@pytest.mark.parametrize("restarts", [True, False], ids=["after a restart", "without a restart"])
+def test_a_server_is_not_promoted_over_its_successor(pair, restarts):
+    """The west is still guarded when somebody else promotes the east, and points the west to it."""
+    east, west = pair.east, pair.west
+    fail_over(pair)
+    east.start()
+    east.ask("REPLICAOF", "127.0.0.1", west.port)
+    east.wait_to_follow(west)
+    assert "still has its guard" in pair.findings(WEST).get("warnings", "")
+    east.ask("REPLICAOF", "NO", "ONE")
+    assert east.add(3)
+    if restarts:
+        west.restart()
+    west.ask("REPLICAOF", "127.0.0.1", east.port)
+    assert "promoted later" in pair.move("", WEST, status=1) and east.add(4)
+    assert pair.findings(WEST).keys() == {"obstacle"}
+    pair.run("follow", active=EAST)
+    assert west.rows() == {2, 3, 4}
 
 
 @slow
@@ -217,7 +303,9 @@ def test_a_failover_and_the_way_back(pair, old_primary, tmp_path):
     east.ask("--rdb", tmp_path / "copy.rdb")
     assert b"rows" in (tmp_path / "copy.rdb").read_bytes()
     assert "nothing was changed" in pair.run("follow", active=EAST, status=1)
+    assert west.is_guarded()
     pair.run("follow", active=WEST)
+    assert not west.is_guarded()
     east.restart()
     go_home(pair, {2})
     for server in (east, west):
@@ -270,26 +358,20 @@ def test_a_failover_back_leaves_the_data_of_a_server_that_was_made_a_replica(pai
     assert (pair.east.rows(), pair.west.rows()) == ({1}, {2})
 
 
-def test_a_server_that_cannot_write_its_file_is_not_promoted(pair):
+def test_a_file_that_cannot_be_written_blocks_only_a_switchover(pair):
     east, west = pair.east, pair.west
+    with west.file_unwritable():
+        assert "Let the server write" in pair.move("switchover", WEST, status=1)
+        assert east.takes_writes() and not west.takes_writes()
+        assert pair.findings(WEST).keys() == {"switchover_obstacle"}
     with east.file_unwritable():
         assert "Let the server write" in pair.move("switchover", WEST, status=1) and east.takes_writes()
-        assert pair.findings(EAST).keys() == {"switchover_obstacle"}
+        assert pair.findings(EAST).keys() == {"switchover_obstacle"} and pair.findings(WEST) == {}
         assert "is told to follow" in pair.move("undo", EAST)
-    with west.file_unwritable():
-        for kind in ("switchover", "failover"):
-            assert "REPLICAOF NO ONE" in pair.move(kind, WEST, status=1)
-            assert east.takes_writes() and not west.takes_writes()
-    west.ask("CONFIG", "RESETSTAT")
-    with west.file_unwritable():
-        west.ask("CONFIG", "REWRITE")
-        assert "run CONFIG REWRITE" in pair.findings(WEST, keys="")["obstacle"]
-    west.ask("CONFIG", "REWRITE")
-    assert pair.findings(WEST) == {}
     east.kill()
     with west.file_unwritable():
-        west.ask("REPLICAOF", "NO", "ONE")
         assert "RESTART WOULD ERASE" in pair.move("failover", WEST, status=1) and west.takes_writes()
+    assert west.is_guarded()
 
 
 # --- beside Sentinel, which looks at a server every 10 s
@@ -304,7 +386,7 @@ def test_sentinel_returns_with_the_old_region(tmp_path):
         fail_over(pair)
         east.start()
         sentinel.start()
-        wait_until(lambda: west.info()["role"] == "slave", 60, "Sentinel makes the new primary a replica")
+        wait_until(lambda: west.info().get("role") == "slave", 60, "Sentinel makes the new primary a replica")
         west.wait_to_be_turned_away(east)
         assert west.rows() == {2}
         wait_until(lambda: "role-reported\nslave" in sentinel.ask("SENTINEL", "REPLICAS", "shop"), 30,
@@ -320,7 +402,7 @@ def test_sentinel_returns_with_the_old_region(tmp_path):
 
 
 @slow
-@pytest.mark.parametrize("pace", [["INFO-PERIOD", 1000, "PUBLISH-PERIOD", 200], []], ids=["tenfold pace", "usual pace"])
+@pytest.mark.parametrize("pace", [QUICK_PACE, []], ids=["quick pace", "usual pace"])
 def test_a_drill_beside_sentinel(tmp_path, pace):
     with redis_servers.running(tmp_path) as pair:
         sentinel = pair.run_sentinel("sentinel down-after-milliseconds shop 1000\n")
@@ -328,21 +410,90 @@ def test_a_drill_beside_sentinel(tmp_path, pace):
         for row, region, new, old in ((1, WEST, pair.west, pair.east), (2, EAST, pair.east, pair.west)):
             pair.move("switchover", region)
             assert new.add(row)
-            wait_until(lambda new=new: sentinel.ask("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "shop").endswith(
-                f"\n{new.port}"), 90, "Sentinel agrees")
+            wait_for_election(sentinel, new)
             old.wait_to_follow(new)
         assert pair.east.rows() == pair.west.rows() == {1, 2}
 
 
 @slow
-def test_a_sentinel_with_a_third_server_blocks_only_a_switchover(tmp_path):
+def test_sentinel_fails_over_by_itself_after_a_drill(tmp_path):
     with redis_servers.running(tmp_path) as pair:
-        pair.run_server("third", pair.both + pair.replicaof).wait_to_follow(pair.east)
-        assert pair.findings(EAST) == {}
-        pair.run_sentinel()
-        assert pair.findings(EAST, keys="switchover_obstacle").keys() == {"switchover_obstacle"}
-        assert "SENTINEL REMOVE" in pair.findings(EAST, keys="warnings")["warnings"]
-        assert "obstacle" not in pair.findings(WEST)
-        assert "SENTINEL REMOVE" in pair.move("switchover", WEST, status=1) and pair.east.takes_writes()
+        east, west, sentinel = pair.east, pair.west, run_quick_sentinel(pair)
+        for region, new in ((WEST, west), (EAST, east)):
+            pair.move("switchover", region)
+            wait_for_election(sentinel, new)
+            wait_until(lambda: "master-link-status\nok" in sentinel.ask("SENTINEL", "REPLICAS", "shop"), 30,
+                       "Sentinel knows the replica")
+        assert not east.is_guarded()
+        east.kill()
+        wait_for_election(sentinel, west)
+        assert west.add(1)
+        east.start()
+        east.wait_to_follow(west)
+        wait_until(lambda: "role-reported\nslave" in sentinel.ask("SENTINEL", "REPLICAS", "shop"), 30,
+                   "Sentinel has seen its success, and so won't repeat its order at once")
+        pair.move("", EAST)
+        assert east.add(2) and east.rows() == {1, 2} and not east.is_guarded()
+
+
+@slow
+def test_an_order_to_follow_just_after_a_drill_erases_nothing(pair):
+    """Sentinel gives this order if it has seen the promotion, but not yet the old primary's new role."""
+    east, west = pair.east, pair.west
+    pair.move("switchover", WEST)
+    assert not west.is_guarded()
+    east.cut_off(west)
+    assert west.add(1)
+    west.ask("REPLICAOF", "127.0.0.1", east.port)
+    wait_until(lambda: "NOMASTERLINK" in west.text(), 30, "the old primary refuses a copy")
+    east.mend_link()
+    pair.move("", WEST)
+    east.wait_to_follow(west)
+    assert east.rows() == west.rows() == {1}
+
+
+@slow
+def test_a_sentinel_with_a_third_server_is_an_obstacle_while_the_primary_answers(tmp_path):
+    with redis_servers.running(tmp_path) as pair:
+        east, west, third = pair.east, pair.west, pair.run_server("third", pair.both + pair.replicaof)
+        third.wait_to_follow(east)
+        assert pair.findings(EAST) == pair.findings(WEST) == {}
+        sentinel = run_quick_sentinel(pair)
+        assert "SENTINEL REMOVE" in pair.findings(WEST, keys="").get("obstacle", "")
+        for kind in ("switchover", "failover"):
+            assert "SENTINEL REMOVE" in pair.move(kind, WEST, status=1) and east.takes_writes()
+        sentinel.signal(signal.SIGSTOP)  # so that the promotion comes before the election
+        third.kill()
+        east.kill()
+        assert pair.findings(WEST, keys="") == {}
         pair.move("failover", WEST)
-        assert pair.west.takes_writes()
+        sentinel.signal(signal.SIGCONT)
+        wait_for_election(sentinel, west)
+        assert west.takes_writes()
+
+
+@slow
+@pytest.mark.parametrize("old_primary", ["dead", "a replica"])
+def test_the_guard_stays_while_sentinel_may_have_elected_a_third_server(tmp_path, old_primary):
+    with redis_servers.running(tmp_path, west="replica-priority 0\n") as pair:
+        east, west, third = pair.east, pair.west, pair.run_server("third", pair.both + pair.replicaof)
+        third.wait_to_follow(east)
+        sentinel = run_quick_sentinel(pair)
+        east.kill()
+        wait_for_election(sentinel, third)
+        wait_until(lambda: "+switch-master" in sentinel.text(), 60, "Sentinel has ended its failover")
+        wait_until(lambda: west.ask("PUBSUB", "NUMSUB", "__sentinel__:hello").endswith("\n1"), 30, "Sentinel is back")
+        sentinel.signal(signal.SIGSTOP)  # so that the way back fits between two of its orders
+        if old_primary == "a replica":
+            east.start()
+            east.ask("REPLICAOF", "127.0.0.1", third.port)
+            east.wait_to_follow(third)
+        pair.move("failover", WEST)
+        assert west.add(1)
+        if old_primary == "dead":
+            east.start()
+        output = pair.run("follow", active=WEST)
+        sentinel.signal(signal.SIGCONT)
+        wait_until(lambda: west.info().get("role") == "slave", 90, "Sentinel makes the new primary a replica")
+        west.wait_to_be_turned_away(third)
+        assert west.rows() == {1} and "keeps its guard" in output

@@ -26,6 +26,13 @@ def switch_over(pair):
     assert not pair.east.add(1)
 
 
+def fail_to_save(server):
+    (server.folder / "dump.rdb").unlink(missing_ok=True)
+    (server.folder / "dump.rdb").mkdir()
+    server.ask("BGSAVE")
+    wait_until(lambda: server.info("persistence")["rdb_last_bgsave_status"] == "err", 30, "the snapshot fails")
+
+
 # --- settings that a move handles
 
 
@@ -115,9 +122,20 @@ def test_a_promoted_server_saves_its_data(tmp_path):
         pair.east.kill()
         pair.move("failover", WEST)
         assert pair.west.add(1)
-        wait_until(lambda: "AOF rewrite finished successfully" in pair.west.text(), 30, "the data is on the disk")
+        assert pair.west.setting("appendonly") == "no", "a full disk would then block writes"
         pair.west.restart()
         assert pair.west.rows() == {1}
+        fail_to_save(pair.west)
+        assert pair.west.add(2)
+
+
+def test_a_standby_that_cannot_save_takes_writes_as_primary(tmp_path):
+    with redis_servers.running(tmp_path, both="") as pair:
+        pair.east.kill()
+        fail_to_save(pair.west)
+        assert pair.findings(WEST).keys() == {"warnings"} and "Mend its disk" in pair.findings(WEST)["warnings"]
+        pair.move("failover", WEST)
+        assert pair.west.add(1)
 
 
 # --- obstacles
@@ -137,16 +155,6 @@ def test_a_server_without_a_file(tmp_path):
             assert pair.east.takes_writes() and not pair.west.takes_writes()
 
 
-def test_a_standby_that_would_refuse_writes_for_its_disk(tmp_path):
-    with redis_servers.running(tmp_path, both="") as pair:
-        pair.east.kill()
-        (pair.west.folder / "dump.rdb").unlink(missing_ok=True)
-        (pair.west.folder / "dump.rdb").mkdir()
-        pair.west.ask("BGSAVE")
-        wait_until(lambda: "Mend its disk" in pair.findings(WEST, keys="").get("obstacle", ""), 30, "the save fails")
-        assert "Mend its disk" in pair.move("failover", WEST, status=1)
-
-
 def test_a_member_of_a_cluster(own_network, tmp_path):
     """The cluster's own port isn't among the test's free ports."""
     with redis_servers.running(tmp_path, both="") as pair:
@@ -154,6 +162,31 @@ def test_a_member_of_a_cluster(own_network, tmp_path):
         pair.file.write_text(pair.addresses.replace(str(pair.west.port), str(member.port)))
         assert "Redis Cluster" in pair.findings(WEST, keys="")["obstacle"]
         assert "Redis Cluster" in pair.move("failover", WEST, status=1) and pair.east.takes_writes()
+
+
+@slow
+def test_redis_5_is_guarded_by_masterauth_alone(tmp_path):
+    """A wrapper of redis-cli shows that version, and knows no masteruser."""
+    client = tmp_path / "bin" / "redis-cli"
+    client.parent.mkdir()
+    client.write_text(f'#!/bin/bash\nset -o pipefail\n[[ "$*" != *masteruser* ]] || exit 1\n'
+                      f'{shutil.which("redis-cli")} "$@" | '
+                      "sed 's/^redis_version:.*/redis_version:5.0.14/; s/masteruser/unknown/'\n")
+    client.chmod(0o755)
+    path = f"{client.parent}:/usr/bin:/bin"
+    with redis_servers.running(tmp_path, both=DURABLE + WITH_PASSWORD + "min-replicas-to-write 1\n") as pair:
+        east, west = pair.east, pair.west
+        reading = pair.run("status", WEST, PATH=path, NOCTUA_KEYS="switchover_obstacle")
+        assert '"switchover_obstacle"' in reading and '"obstacle"' not in reading
+        east.kill()
+        pair.run("promote", active=WEST, kind="failover", PATH=path)
+        assert west.add(1)
+        east.start()
+        west.ask("REPLICAOF", "127.0.0.1", east.port)
+        west.wait_to_be_turned_away(east)
+        for command in ("promote", "follow"):
+            pair.run(command, active=WEST, PATH=path)
+        assert east.rows() == {1} and not west.is_guarded() and west.setting("min-replicas-to-write") == "1"
 
 
 @slow
@@ -173,6 +206,7 @@ def test_a_version_whose_scripts_ignore_a_stop_blocks_only_a_switchover(tmp_path
         pair.west.cut_off(pair.east)
         assert pair.east.add(2)
         pair.move("failover", WEST)
+        pair.east.wait_to_be_turned_away(pair.west)
         assert pair.west.add(3) and not pair.east.add(4) and pair.east.rows() == {1, 2}
         pair.run("follow", active=WEST)
         assert pair.east.rows() == pair.west.rows()
