@@ -100,7 +100,8 @@ test-postgres: ## all tests on real Patroni, with 20 switchovers under load, as 
 	@deploy/bootstrap/install test-real
 	@deploy/bootstrap/configure debug
 	@$(NINJA) -C build/debug integration
-	@NOCTUA_SWITCHOVERS=20 $(PYTEST) -rP -n 2 tests/integration/databases/test_patroni*.py
+	@NOCTUA_SWITCHOVERS=20 $(PYTEST) -rP -n 2 tests/integration/databases/test_patroni.py \
+	    tests/integration/databases/test_patroni_*.py
 
 test-year: ## the events of an ordinary year, in a shop of real programs, as root; within 40 minutes
 	@deploy/bootstrap/install test-year

@@ -63,15 +63,18 @@ def of_replica_sets(item):
 
 def on_real_servers(items):
     """The tests marked `real`, without their runs on the test world's replica sets, and with only one set of
-    parameters for the longest test of Patroni. `make test-postgres` runs its other parameters."""
-    def is_left_out(name):
-        return "world-" in name or ("killed_at_any_step" in name and not name.endswith("[undo-SQL]"))
+    parameters for the longest test of Patroni. `make test-postgres` runs its other parameters, and the tests of
+    Patroni's members and settings."""
+    def is_left_out(item):
+        return ("world-" in item.name or ("killed_at_any_step" in item.name and not item.name.endswith("[undo-SQL]"))
+                or item.path.name in ("test_patroni_members.py", "test_patroni_settings.py"))
 
-    return [item for item in items if item.get_closest_marker("real") and not is_left_out(item.name)]
+    return [item for item in items if item.get_closest_marker("real") and not is_left_out(item)]
 
 
 # The slow tests of these files are about rare faults, which CI leaves to the simulator.
-RARE = ["checks/test_reach.py", "disks/*", "dns/test_latch*", "dns/test_targets.py", "dns/test_users_way.py",
+RARE = ["checks/test_reach.py", "databases/test_rds_faults.py",
+        "disks/*", "dns/test_latch*", "dns/test_targets.py", "dns/test_users_way.py",
         "group/test_adopt_all.py", "group/test_last_node.py", "group/test_network.py", "group/test_one_group.py",
         "group/test_time.py", "mongo/test_mongo_boundaries.py", "mongo/test_mongo_counts.py",
         "mongo/test_mongo_forced.py", "mongo/test_mongo_layouts.py", "mongo/test_mongo_load.py",
