@@ -86,7 +86,7 @@ test-all: ## about 20 minutes: slow tests, linters, coverage and sanitizers
 test-long: ## what doesn't fit into CI, one to two hours: rare faults, the package, real servers, older releases, the image, long simulations, the models, a fresh Debian 13
 	@tests/run --long
 
-test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, about 15 minutes; installs them from conda-forge, and mongosh from npm; LONG=1 adds the Terraform module, with the AWS provider (1.3 GB)
+test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, about half an hour; installs them from conda-forge, and mongosh from npm; LONG=1 adds the Terraform module, with the AWS provider (1.3 GB)
 	@tests/run real $(if $(filter 1,$(LONG)),real-long package-aws)
 
 test-mongo: ## all tests with replica sets, the test world's and real ones; MONGO="7.0 8.0 8.3" chooses versions (8.0)

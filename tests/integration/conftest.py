@@ -63,13 +63,11 @@ def of_replica_sets(item):
 
 def on_real_servers(items):
     """The tests marked `real`, without their runs on the test world's replica sets, and with only one set of
-    parameters for the longest test of Patroni. `make test-postgres` runs its other parameters, and the tests of
-    Patroni's members and settings."""
-    def is_left_out(item):
-        return ("world-" in item.name or ("killed_at_any_step" in item.name and not item.name.endswith("[undo-SQL]"))
-                or item.path.name in ("test_patroni_members.py", "test_patroni_settings.py"))
+    parameters for the longest test of Patroni. `make test-postgres` runs its other parameters."""
+    def is_left_out(name):
+        return "world-" in name or ("killed_at_any_step" in name and not name.endswith("[undo-SQL]"))
 
-    return [item for item in items if item.get_closest_marker("real") and not is_left_out(item)]
+    return [item for item in items if item.get_closest_marker("real") and not is_left_out(item.name)]
 
 
 # The slow tests of these files are about rare faults, which CI leaves to the simulator.
