@@ -79,8 +79,8 @@ static const struct released_mapping released[] = {
     {"spec.services.*.runbooks.*[] spec.services.*.runbooks.*.steps "
      "spec.services.*.runbooks.*.steps[]",
      {"",
-      "approve wait http scale restart run notify failover switchover to for expect match "
-      "timeout on_failure=ask|stop|continue",
+      ("approve wait http scale restart run notify failover switchover to for expect match "
+       "timeout on_failure=ask|stop|continue"),
       "on by=anybody|another", "outage=refuse|accept", "", "try"}},
 };
 
