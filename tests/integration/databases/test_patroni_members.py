@@ -1,6 +1,7 @@
 """The program `patroni` with clusters of several members, any of which Patroni may elect later."""
 
 import signal
+import subprocess
 
 import postgres
 import pytest
@@ -105,3 +106,42 @@ def test_a_replica_that_doesnt_stream_blocks_a_switchover_away(pair):
     wait_for_hindrance(pair, EAST, f"{second.member} doesn't stream")
     assert f"{second.member} doesn't stream" in pair.run("promote", active=WEST, kind="switchover").stderr
     assert pair.east.takes_writes()
+
+
+def start_follow_that_waits_for_a_member(pair):
+    pair.add_member(pair.west).links[0].kill()
+    follow = subprocess.Popen([pair.programs / "patroni", "follow"], env={"NOCTUA_TO": EAST, "PATH": "/usr/bin"},
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+    wait_until(lambda: "archive_cleanup_command" in pair.west.config()["standby_cluster"], 60, "`follow` waits")
+    return follow
+
+
+@pytest.mark.parametrize("is_ended", [True, False], ids=["ended", "left-running"])
+def test_a_follow_that_meets_a_failover_doesnt_undo_it(pair, is_ended):
+    with start_follow_that_waits_for_a_member(pair) as follow:
+        if is_ended:  # as Noctua does with an open run, after the move
+            follow.send_signal(signal.SIGSTOP)
+        succeeds(pair.run("promote", active=WEST, kind="failover"))
+        if is_ended:
+            follow.terminate()
+            follow.send_signal(signal.SIGCONT)
+        said = follow.communicate(timeout=postgres.START_S)[0]
+    assert follow.returncode == 1, said
+    assert "standby_cluster" not in pair.west.config() and "standby_cluster" in pair.east.config(), said
+    assert pair.west.takes_writes() and not pair.east.takes_writes()
+
+
+def test_a_follow_that_fails_for_a_member_restores_the_delay(pair):
+    pair.west.patch({"standby_cluster": {"recovery_min_apply_delay": "1h"}})
+    with start_follow_that_waits_for_a_member(pair) as follow:
+        assert "doesn't answer" in follow.communicate(timeout=postgres.START_S)[0]
+    wait_until(lambda: pair.west.config()["standby_cluster"]["recovery_min_apply_delay"] == "1h", 30, "the delay")
+
+
+def test_a_misspelt_member_is_named_and_not_copied_anew(pair):
+    second = pair.add_member(pair.west)
+    settings = pair.directory / "patroni.conf"
+    settings.write_text(settings.read_text().replace(f"{second.member} =", "typo ="))
+    wait_for_hindrance(pair, WEST, f"patroni.conf lacks {second.member}")
+    done = pair.run("follow", active=EAST)
+    assert f"patroni.conf lacks {second.member}" in done.stderr and "copying" not in done.stdout, done
