@@ -29,11 +29,11 @@ static enum alarm judge_roles(const struct service *s, const struct database_vie
 }
 
 static void say_two_primaries(const struct facts *facts, uint32_t service, uint32_t database,
-                              uint32_t primaries, struct concern *concern) {
+                              const struct database_view *view, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     const struct spec_database *spec = &facts->state->spec.services[service].databases[database];
     uint32_t wanted = decision_primary_to_keep(facts->state, service);
-    uint32_t others = primaries & ~(UINT32_C(1) << wanted);
+    uint32_t others = view->primaries & ~(UINT32_C(1) << wanted);
     /* Wait for a second round of readings, since those of one round aren't simultaneous. */
     concern->page_after_ms = (uint32_t)(2 * spec->interval_ms + spec->timeout_ms);
     concern->needs_action = true;
@@ -68,11 +68,16 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
                     "writes",
                     there, why);
     } else {
+        const char *cure =
+            view->regions[__builtin_ctz(others)].is_one_way
+                ? "Stop the other's writes, save what only it has, and replace it with a new "
+                  "replica"
+                : "Stop the other's writes, and save what only it has before you make it follow";
         concern_say(
             concern->text, "Keep the one in %s, %s. %s%s", there, why,
             may_turn
                 ? "But the move may still turn around, so stop neither before the move has ended"
-                : "Stop the other's writes, and save what only it has before you make it follow",
+                : cure,
             has_way_back ? ". A failover takes the service back" : "");
     }
     if (has_way_back) {
@@ -84,7 +89,7 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
 
 /* Only checks start a failover, so a person must decide about a database that has died alone. The
  * lag is too old for its gate by now, and `plan` shows the possible loss and the command. */
-static bool offer_standby(const struct facts *facts, uint32_t service,
+static void offer_standby(const struct facts *facts, uint32_t service,
                           const struct database_view *view, struct concern *concern) {
     const struct service *s = &facts->state->services[service];
     for (uint32_t r = 0; r < REGION_MAX && !execution_is_moving(&s->execution); r++) {
@@ -92,31 +97,59 @@ static bool offer_standby(const struct facts *facts, uint32_t service,
             const char *there = region_name(facts->state, r);
             concern_say(concern->text, ". If it doesn't return, a failover can promote %s", there);
             concern_advise(concern, ADVICE(plan, s->name, there));
-            return true;
+            return;
         }
     }
-    return false;
 }
 
-/* A restart or another tool, such as Redis Sentinel, may have made a promoted database read-only
- * again. It keeps the newest data, unless the region that the failover has left has followed since.
- * A database that follows is read as a standby, and has a lag if it takes over. */
-static void offer_promotion(const struct facts *facts, uint32_t service,
-                            const struct database_view *view, struct concern *concern) {
-    const struct service *s = &facts->state->services[service];
-    const struct database_reading *own = &view->regions[s->active];
+/* Whether the active region's database is read-only, and every primary is one that a failover has
+ * left. Redis Sentinel causes that when the old region returns. */
+static bool is_failover_undone(const struct facts *facts, uint32_t service,
+                               const struct database_view *view) {
     uint32_t left = 0;
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
-        left |= strayed_was_left_by_failover(facts, service, r) ? region_bit(r) : 0;
+        /* A database that has followed since is a standby, or has taken over with a known lag. */
+        const struct database_reading *other = &view->regions[r];
+        bool has_followed =
+            other->role == DATABASE_STANDBY || (other->role == DATABASE_PRIMARY && other->has_lag);
+        if (!has_followed && strayed_was_left_by_failover(facts, service, r)) {
+            left |= region_bit(r);
+        }
     }
-    if (own->role != DATABASE_CHANGING || database_has_obstacle(own) || left == 0 ||
-        (view->primaries & ~left) != 0 || execution_is_moving(&s->execution)) {
-        return;
+    return view->regions[facts->state->services[service].active].role == DATABASE_CHANGING &&
+           left != 0 && (view->primaries & ~left) == 0;
+}
+
+/* Whether the database is a standby everywhere, and lacks no write in the active region. A restart
+ * with the configuration of an earlier role causes that. */
+static bool has_only_standbys(const struct facts *facts, uint32_t service,
+                              const struct database_view *view) {
+    const struct spec *spec = &facts->state->spec;
+    for (uint32_t r = 0; r < spec->region_count; r++) {
+        if (spec_may_serve(spec, service, r) && view->regions[r].role != DATABASE_STANDBY) {
+            return false;
+        }
+    }
+    const struct database_reading *own = &view->regions[facts->state->services[service].active];
+    return own->has_lag && own->lag_ms == 0;
+}
+
+/* Advises the promoting runbook if the active region's database has been demoted, but still has the
+ * newest data. Returns whether it has done so. */
+static bool offer_promotion(const struct facts *facts, uint32_t service,
+                            const struct database_view *view, struct concern *concern) {
+    const struct service *s = &facts->state->services[service];
+    if (execution_is_moving(&s->execution) || s->half_moved ||
+        database_has_obstacle(&view->regions[s->active]) ||
+        !(is_failover_undone(facts, service, view) || has_only_standbys(facts, service, view))) {
+        return false;
     }
     concern_say(concern->text,
-                ". If a restart or another tool has undone the failover's promotion, repeat it");
+                ". If a restart or another tool has demoted the one in %s, promote it again",
+                region_name(facts->state, s->active));
     concern_advise(concern,
                    ADVICE(run, s->name, facts->state->spec.services[service].before_switch));
+    return true;
 }
 
 /* The caller's `concern->alarm` says which of the three problems to look for. */
@@ -134,14 +167,15 @@ bool concern_database_roles(const struct facts *facts, uint32_t service, struct 
         }
         concern_advise(concern, ADVICE(status, s->name));
         if (concern->alarm == ALARM_TWO_PRIMARIES) {
-            say_two_primaries(facts, service, d, view.primaries, concern);
+            say_two_primaries(facts, service, d, &view, concern);
         } else {
             concern->page_after_ms = NO_PRIMARY_PAGE_AFTER_MS;
             database_say_role(facts, service, d, s->active, &view.regions[s->active],
                               concern->text);
         }
-        if (concern->alarm == ALARM_NO_PRIMARY && !offer_standby(facts, service, &view, concern)) {
-            offer_promotion(facts, service, &view, concern);
+        if (concern->alarm == ALARM_NO_PRIMARY &&
+            !offer_promotion(facts, service, &view, concern)) {
+            offer_standby(facts, service, &view, concern);
         }
         if (concern->alarm == ALARM_PRIMARY_ELSEWHERE) {
             uint32_t primary = (uint32_t)__builtin_ctz(view.primaries);
@@ -152,8 +186,8 @@ bool concern_database_roles(const struct facts *facts, uint32_t service, struct 
             }
             if (concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, primary)) {
                 concern_advise(concern, ADVICE(switchover, s->name, there));
-            } else if (!view.regions[primary].has_lag) {
-                offer_promotion(facts, service, &view, concern);
+            } else {
+                (void)offer_promotion(facts, service, &view, concern);
             }
         }
         if (spec->mode == MODE_OBSERVE && concern->alarm != ALARM_TWO_PRIMARIES) {

@@ -99,6 +99,34 @@ TEST(test_a_dead_database_leads_to_the_plan_of_a_failover, SHOWN) {
     expect_text("concerns.0.command", "noctuactl status nocturnal");
 }
 
+/* The primary has restarted with an old `replicaof`, so each server follows the other. */
+TEST(test_a_primary_that_has_become_a_standby_is_promoted_again, SHOWN) {
+    watch_ledger();
+    group.database[EAST] = standby;
+    pass(all_up, 1);
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.0.command", "noctuactl run nocturnal prepare");
+    group.database[EAST].lag_ms = 500; /* so the other region has been the primary since */
+    pass(all_up, 1);
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.0.command", "noctuactl plan nocturnal --to us-west-2");
+    group.database[EAST] = standby;
+    group.database[WEST] = unknown; /* it may be a primary that nobody can read */
+    pass(all_up, 1);
+    show(document_status, LEADER_PLACE);
+    expect_text("concerns.0.command", "noctuactl status nocturnal");
+}
+
+TEST(test_a_second_primary_that_cannot_follow_is_to_be_replaced, SHOWN) {
+    watch_ledger();
+    group.database[WEST] = primary;
+    group.database[WEST].is_one_way = true;
+    pass(all_up, 1);
+    show(document_status, LEADER_PLACE);
+    assert_non_null(
+        strstr(json_string_value(at("concerns.0.text")), "replace it with a new replica"));
+}
+
 /* A failover would go on even if the standby lacked writes. */
 TEST(test_a_cancelled_switchover_goes_on_as_a_switchover, SHOWN) {
     watch_ledger();
