@@ -82,6 +82,7 @@ def test_a_removed_node_loses_its_links_and_its_name(bare_group):
         retired.kill()
 
 
+@pytest.mark.old_release
 def test_a_node_that_a_release_has_removed_stays_out(tmp_path, world, monkeypatch):
     """That release kept no list of removed names."""
     with contextlib.ExitStack() as stack:
