@@ -56,6 +56,12 @@ class Server(Process):
         wait_until(lambda: self.ask("PING") == "PONG", 30, f"{self.name} answers")
 
     def restart(self):
+        """Redis refuses to end while it writes its first append-only file, as it does after a full copy."""
+        def is_writing():
+            info = self.info("persistence")
+            return "1" in (info.get("aof_rewrite_in_progress"), info.get("aof_rewrite_scheduled"))
+
+        wait_until(lambda: not is_writing(), 30, f"{self.name} has written its file")
         self.terminate(30)
         self.start()
 
