@@ -12,6 +12,8 @@
 #define FEATURE_LEVEL_FIRST 1
 /* The highest level of the product. To begin a new level, raise this number. */
 #define FEATURE_LEVEL_OF_PRODUCT 7
+/* The level of the last release, which is the lowest at which a group works. */
+#define FEATURE_LEVEL_FLOOR (FEATURE_LEVEL_OF_PRODUCT - 1)
 
 /* The highest level that this build supports. Upgrade tests use a build with NOCTUA_NEXT, which
  * simulates the next release and has one more level. */
