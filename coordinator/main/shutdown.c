@@ -1,10 +1,11 @@
-/* Shuts a node down at SIGTERM or SIGINT, in three stages:
+/* Shuts a node down at SIGTERM or SIGINT, in four stages:
  *
  *   1. The node hands over its leadership, so that the group needn't wait for an election.
  *   2. The node answers the operators' open requests.
- *   3. Every module ends the work that it has under way. The HTTP port closes last.
+ *   3. The node writes a snapshot, so that the next version needn't apply this version's entries.
+ *   4. Every module ends the work that it has under way. The HTTP port closes last.
  *
- * The first two stages are cut short by a second signal, or after DRAIN_MS. */
+ * The first three stages are cut short by a second signal, or after DRAIN_MS. */
 #include "main/node.h"
 
 #include "aws/client.h"
@@ -77,6 +78,11 @@ static void stop_if_drained(uv_timer_t *timer) {
     struct noctuad *node = timer->data;
     bool waits =
         handover_is_under_way(&node->handover) || operator_server_request_count(node->server) > 0;
+    if (!waits && !node->has_begun_last_snapshot) {
+        node->has_begun_last_snapshot = true;
+        replica_take_snapshot(node->replica);
+    }
+    waits = waits || replica_is_writing_snapshot(node->replica);
     if (!waits || clock_boottime_ms(node->clock) >= node->drain_end_ms) {
         close_modules(node);
     }

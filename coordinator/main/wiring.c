@@ -51,8 +51,7 @@ static void add_inspections(void *context, struct policy_input *input) {
     finder_raise_epochs(node->finder, input->fence_epochs);
     inspector_stray_zones(node->inspector, input->stray_zones);
     node_add_readings(node, input);
-    input->states_differ =
-        replica_find_difference(node->replica, &input->difference_index, &input->differing_node_id);
+    input->states_differ = replica_find_difference(node->replica, &input->difference_index);
 }
 
 static const struct report *find_node_report(void *context, uint64_t node_id) {

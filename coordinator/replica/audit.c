@@ -11,11 +11,7 @@
  *     halts automation.
  *
  * A new leader acts only after its first audit. That costs no time, because the answers travel with
- * the acknowledgements of the entry LEADER.
- *
- * Older versions don't answer audits, but their reports carry a digest whenever the log has been
- * idle for a second. Those digests count as answers. A leader waits for them only if its own state
- * is unproven (it comes from a snapshot without a checksum), or if digests differ. */
+ * the acknowledgements of the entry LEADER. */
 #include <assert.h>
 #include <string.h>
 
@@ -70,11 +66,8 @@ void replica_answer_audit(struct replica *replica) {
 }
 
 bool replica_trusts_state(struct replica *replica) {
-    if (replica->trust != TRUST_UNPROVEN) {
-        return replica->trust == TRUST_PROVEN;
-    }
-    const struct peer *leader = replica_find_peer(replica, replica_known_leader(replica));
-    return leader == NULL || !leader->takes_audits; /* a leader of an old version never audits */
+    return replica->trust == TRUST_PROVEN ||
+           (replica->trust == TRUST_UNPROVEN && replica_known_leader(replica) == 0);
 }
 
 /* --- the leader: counting the answers --- */
@@ -143,16 +136,15 @@ static bool is_overdue(const struct replica *replica) {
 
 /* Returns true if the leader can stop waiting for answers to its audit (the comparison of the
  * nodes' states): a majority of the voters has answered, and each of the others is disconnected or
- * overdue. Nodes of older versions don't answer audits, but send their state's hash in their
- * periodic reports. They count as having answered, unless `waits_for_reports` is true. */
-static bool has_all_answers(const struct replica *replica, bool waits_for_reports) {
+ * overdue. */
+static bool has_all_answers(const struct replica *replica) {
     uint32_t count = 0;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
         const struct peer *peer = &replica->peers[i];
         if (!is_voter(replica, peer)) {
             continue;
         }
-        if (peer->answer.kind != WIRE_AUDIT_NONE || (!peer->takes_audits && !waits_for_reports)) {
+        if (peer->answer.kind != WIRE_AUDIT_NONE) {
             count++;
         } else if (peer->up && !is_overdue(replica)) {
             return false;
@@ -186,9 +178,9 @@ static void log_digests(const struct replica *replica) {
 static bool judge_without_majority(struct replica *replica) {
     struct audit *audit = &replica->audit;
     const struct peer *rival = find_rival(replica);
-    bool is_unproven = replica->trust == TRUST_UNPROVEN && replica_knows_audits(replica);
+    bool is_unproven = replica->trust == TRUST_UNPROVEN;
     bool is_announced = replica->leadership.phase == LEADERSHIP_ANNOUNCED;
-    if (!has_all_answers(replica, is_unproven || rival != NULL || audit->is_disputed)) {
+    if (!has_all_answers(replica)) {
         if (is_unproven && !is_announced && is_overdue(replica)) {
             replica_give_up_lead(replica, 0);
         }
@@ -238,21 +230,12 @@ static void judge(struct replica *replica) {
     }
 }
 
-bool replica_find_difference(struct replica *replica, uint64_t *ret_index, uint64_t *ret_node_id) {
+bool replica_find_difference(struct replica *replica, uint64_t *ret_index) {
     const struct audit *audit = &replica->audit;
-    uint64_t node_id = 0;
-    for (uint32_t i = 0; i < replica->peer_count && !audit->is_disputed; i++) {
-        const struct peer *peer = &replica->peers[i];
-        if (peer->is_damaged && !peer->takes_audits) {
-            node_id = peer->config.id;
-        }
-    }
-    if (replica->leadership.phase != LEADERSHIP_ANNOUNCED ||
-        (node_id == 0 && !audit->is_disputed)) {
+    if (replica->leadership.phase != LEADERSHIP_ANNOUNCED || !audit->is_disputed) {
         return false;
     }
     *ret_index = audit->index;
-    *ret_node_id = node_id;
     return true;
 }
 
@@ -261,8 +244,7 @@ bool replica_find_difference(struct replica *replica, uint64_t *ret_index, uint6
  * nodes' states differ and none has a majority. Every node that installed the snapshot would agree
  * with the leader, so a damaged leader could create its own majority. */
 bool replica_may_send_snapshot(struct replica *replica) {
-    bool is_in_doubt = (replica->trust == TRUST_UNPROVEN && replica_knows_audits(replica)) ||
-                       replica->audit.is_disputed ||
+    bool is_in_doubt = replica->trust == TRUST_UNPROVEN || replica->audit.is_disputed ||
                        (find_rival(replica) != NULL && find_majority(replica) == NULL);
     uint32_t current = 0;
     for (uint32_t i = 0; i < replica->peer_count; i++) {
@@ -279,8 +261,7 @@ bool replica_may_send_snapshot(struct replica *replica) {
 /* --- the leader: beginning an audit --- */
 
 static bool can_be_asked(const struct replica *replica, const struct peer *peer) {
-    return peer->up && peer->takes_audits &&
-           replica_member_of(replica, peer->config.id) != REPLICA_STRANGER;
+    return peer->up && replica_member_of(replica, peer->config.id) != REPLICA_STRANGER;
 }
 
 static void begin_audit(struct replica *replica) {
@@ -321,13 +302,7 @@ static bool is_audit_due(const struct replica *replica) {
     if (!has_changed || lacks_answer || find_rival(replica) != NULL) {
         return false;
     }
-    /* Until a new leader's first audit (comparison of the nodes' states) has passed, repeat the
-     * audit as soon as the state has changed, so that it covers the newest log entry. This matters
-     * for nodes of older versions, which report their state's hash only while the log is idle. The
-     * leader appends nothing after its entry LEADER until the audit has passed, so they will report
-     * the hash for that entry. */
-    return !audit->has_passed ||
-           clock_boottime_ms(replica->clock) - audit->began_ms >= AUDIT_EVERY_MS;
+    return clock_boottime_ms(replica->clock) - audit->began_ms >= AUDIT_EVERY_MS;
 }
 
 void replica_run_audit(struct replica *replica) {
@@ -373,15 +348,5 @@ void replica_receive_audit(struct replica *replica, struct peer *peer,
         peer->answer = *audit;
         peer->needs_snapshot = peer->needs_snapshot && !has_digest(peer);
         replica->audit.next_ms = 0;
-    }
-}
-
-void replica_note_reported_digest(struct replica *replica, struct peer *peer,
-                                  const struct report *report) {
-    if (!peer->takes_audits && report->digest_index != 0 &&
-        report->digest_index == replica->audit.index) {
-        peer->answer.kind = WIRE_AUDIT_PROVEN;
-        peer->needs_snapshot = false;
-        memcpy(peer->answer.digest, report->digest, sizeof report->digest);
     }
 }

@@ -7,14 +7,18 @@
  * acknowledged to this leader.
  *
  * A group that is made again gets a higher incarnation number, and nodes of different incarnations
- * refuse each other. Which group goes on is decided by their claims (claims.c). Nodes of earlier
- * versions have no claims, and neither has a node that doesn't know its incarnation. Such a node is
- * stopped with the refusal INCARNATION instead. */
+ * refuse each other. Which group goes on is decided by their claims (claims.c). A node that
+ * doesn't know its incarnation has no claim, and is stopped with the refusal INCARNATION instead.
+ */
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "replica_private.h"
+
+/* The release that an older group must reach before it can upgrade node by node to this version. */
+#define RELEASE_OF_FLOOR "0.7.0"
+static_assert(FEATURE_LEVEL_FLOOR == 6, "name the release of the new floor");
 
 /* Whether this group was recovered, and the peer hasn't been added to it. */
 static bool is_outside_recovery(const struct replica *replica, uint64_t id) {
@@ -50,17 +54,14 @@ static bool is_incarnation_of_a_member(const struct replica *replica, uint64_t i
 
 static enum peers_refusal check_incarnation(struct replica *replica, const struct peer_hello *hello,
                                             struct error *reason) {
-    struct claim claim = {0};
     uint64_t own = replica_own_group(replica);
-    if (hello->incarnation != own &&
-        (hello->incarnation != 0 || replica->state->recovery.index != 0)) {
-        replica_fill_claim(&claim, replica);
-    }
     /* A recovered group's log begins with a snapshot, which has the incarnation. So a log without
      * one is another group's, unless its node has just been added and is storing that snapshot.
      * Only the leader is sure to know of every added node, so only its refusal is final. */
     if (hello->incarnation == 0 && hello->last_log_index > 0 &&
         is_outside_recovery(replica, hello->numeric_id)) {
+        struct claim claim;
+        replica_fill_claim(&claim, replica);
         (void)error_set(reason, ERROR_REFUSED,
                         "the group was made again (incarnation %" PRIu64
                         "), and node %s has the log of another group: stop that node, wipe it and "
@@ -84,27 +85,34 @@ static enum peers_refusal check_incarnation(struct replica *replica, const struc
     if (own == 0 || hello->incarnation == 0 || hello->incarnation == own) {
         return PEERS_REFUSAL_NONE;
     }
-    bool has_claims = level_has(hello->feature_level, FEATURE_SUCCESSORS);
-    if (!has_claims && hello->incarnation < own && claim.has_adopted) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "the group was made again (incarnation %" PRIu64
-                        "), and node %s is still of the old group (%" PRIu64
-                        "): stop that node, wipe it and let it join under a new name",
-                        own, hello->node, hello->incarnation);
-        return PEERS_REFUSAL_INCARNATION;
-    }
-    if (!has_claims && hello->incarnation > claim.incarnation) {
-        /* That group may have adopted nothing, so this node may start again. */
-        replica_fail(replica, ERROR_REFUSED,
-                     "node %s is of a newer incarnation of the group (%" PRIu64 ", here %" PRIu64
-                     "): wipe this node and let it join again under a new name",
-                     hello->node, hello->incarnation, own);
-    }
     (void)error_set(reason, ERROR_REFUSED,
                     "nodes %s and %s belong to different incarnations of the group (%" PRIu64
                     " and %" PRIu64 "), since one was made by `recover` or `restore`",
                     replica->node, hello->node, own, hello->incarnation);
     return PEERS_REFUSAL_OTHER;
+}
+
+static enum peers_refusal check_version(const struct replica *replica,
+                                        const struct peer_hello *hello, struct error *reason) {
+    if (hello->feature_level < replica->state->feature_level) {
+        (void)error_set(reason, ERROR_REFUSED,
+                        "the group is at feature level %" PRIu32 ", and the version of node %s "
+                        "(%.32s) supports %" PRIu32 ": install a newer one there",
+                        replica->state->feature_level, hello->node, hello->version,
+                        hello->feature_level);
+        return PEERS_REFUSAL_VERSION;
+    }
+    /* This node may be the only new one in a group that still works. The refusal VERSION would stop
+     * every node that receives it, and so the whole group. */
+    if (hello->feature_level < FEATURE_LEVEL_FLOOR) {
+        (void)error_set(reason, ERROR_REFUSED,
+                        "node %.40s runs %.16s, which is too old to work beside %.40s: stop all "
+                        "nodes and upgrade them together, or install release " RELEASE_OF_FLOOR
+                        " on all nodes first",
+                        hello->node, hello->version, replica->node);
+        return PEERS_REFUSAL_OTHER;
+    }
+    return PEERS_REFUSAL_NONE;
 }
 
 void replica_note_storage(struct replica *replica, const struct command *command) {
@@ -165,13 +173,9 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
         return refusal;
     }
     bool is_removed = replica_hello_is_of_removed(replica, hello);
-    if (!is_removed && hello->feature_level < replica->state->feature_level) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "the group is at feature level %" PRIu32 ", and the version of node %s "
-                        "(%.32s) supports %" PRIu32 ": install a newer one there",
-                        replica->state->feature_level, hello->node, hello->version,
-                        hello->feature_level);
-        return PEERS_REFUSAL_VERSION;
+    refusal = is_removed ? PEERS_REFUSAL_NONE : check_version(replica, hello, reason);
+    if (refusal != PEERS_REFUSAL_NONE) {
+        return refusal;
     }
     bool has_other_disk =
         is_another(known_storage(replica, hello->numeric_id), hello->storage_uuid);

@@ -4,8 +4,9 @@
  * A new leader first applies a barrier entry of its own term, so that it knows everything that
  * was committed before (Raft dissertation, 6.4 and 8). If the group is new, it then commits the
  * command NODES. Next it commits the command LEADER; only commands after that one count. Once
- * LEADER is applied, and an audit has found no fault with this node's state (audit.c), the
- * leadership is announced to the replica's owner.
+ * LEADER is applied, and an audit has found no fault with this node's state (audit.c), the leader
+ * raises a feature level that is below the floor (core/features.h). Then the leadership is
+ * announced to the replica's owner, which so never leads below the floor.
  *
  * If the link to the leader breaks, the leader is probably dead. So each follower starts an
  * election without waiting for the election timeout. The followers do so one after another, in
@@ -18,7 +19,7 @@
 #include "base/text.h"
 #include "replica_private.h"
 
-#define LEAD_RETRY_MS 1000 /* after NODES or LEADER had no clear outcome */
+#define LEAD_RETRY_MS 1000 /* after NODES, LEADER or FEATURE had no clear outcome */
 #define HASTEN_FIRST_MS 1
 #define HASTEN_RANK_MIN_MS 6 /* between one follower and the next */
 #define HASTEN_RANK_MAX_MS 500
@@ -69,8 +70,8 @@ static void fill_nodes(struct replica *replica, struct command *command) {
     command->kind = COMMAND_NODES;
     memcpy(nodes->cluster, replica->cluster, sizeof nodes->cluster);
     /* The wall time makes the incarnation higher than that of any earlier group, so that fences
-     * which a lost group has left don't refuse this group. Feature level 1 chose random
-     * incarnations below 2^31. */
+     * which a lost group has left don't refuse this group. The random
+     * incarnations of the first release are below 2^31, so they are lower too. */
     nodes->incarnation = command->wall_ms + 1;
     /* List only Raft's members. A configured peer that isn't a member may join later. */
     const struct raft_configuration *members = &replica->raft.configuration;
@@ -165,6 +166,29 @@ static void begin_leadership(struct replica *replica) {
     replica->lost_leader = 0;
 }
 
+/* Raises a new or old group to the highest level that every node met so far supports. That is the
+ * floor or more, because older nodes get no link (hello.c). Unlike an ordinary upgrade, this one
+ * waits for no absent node, since the group can do nothing meanwhile. */
+static void propose_working_level(struct replica *replica) {
+    uint32_t level = replica->feature_level;
+    for (uint32_t i = 0; i < replica->peer_count; i++) {
+        uint32_t supported = replica->peers[i].feature_level;
+        level = supported != 0 && supported < level ? supported : level;
+    }
+    struct command command = {.kind = COMMAND_FEATURE, .wall_ms = clock_wall_ms(replica->clock)};
+    command.feature.level = level;
+    replica->leadership.retry_ms = clock_boottime_ms(replica->clock) + LEAD_RETRY_MS;
+    replica_propose_internal(replica, &command, NULL, NULL);
+}
+
+static void announce(struct replica *replica) {
+    struct leadership *leadership = &replica->leadership;
+    leadership->phase = LEADERSHIP_ANNOUNCED;
+    if (replica->callbacks.on_leadership != NULL) {
+        replica->callbacks.on_leadership(replica->callbacks.context, true, leadership->term);
+    }
+}
+
 /* Takes the next step towards announcing the leadership. Only take_turn may call this function,
  * never a callback of libraft. */
 void replica_lead(struct replica *replica) {
@@ -182,16 +206,18 @@ void replica_lead(struct replica *replica) {
             begin_leadership(replica);
         }
     }
-    if (leadership->phase == LEADERSHIP_PROPOSE &&
-        clock_boottime_ms(replica->clock) >= leadership->retry_ms) {
+    bool may_propose = clock_boottime_ms(replica->clock) >= leadership->retry_ms;
+    if (leadership->phase == LEADERSHIP_PROPOSE && may_propose) {
         propose_leader(replica);
     }
-    if (leadership->phase == LEADERSHIP_APPLIED && replica->audit.has_passed &&
-        replica->transfer_phase == TRANSFER_NONE) {
-        leadership->phase = LEADERSHIP_ANNOUNCED;
-        if (replica->callbacks.on_leadership != NULL) {
-            replica->callbacks.on_leadership(replica->callbacks.context, true, leadership->term);
-        }
+    if (leadership->phase != LEADERSHIP_APPLIED || !replica->audit.has_passed ||
+        replica->transfer_phase != TRANSFER_NONE) {
+        return;
+    }
+    if (replica->state->feature_level >= FEATURE_LEVEL_FLOOR) {
+        announce(replica);
+    } else if (may_propose) {
+        propose_working_level(replica);
     }
 }
 
@@ -247,8 +273,6 @@ void replica_on_link(uint64_t id, bool up, const struct peer_hello *hello, void 
         peer->incarnation = hello->incarnation;
         peer->says_we_were_removed = false;
         peer->shown_log_index = replica_shown_log_index(replica, hello);
-        peer->takes_audits =
-            level_has(hello->feature_level, FEATURE_AUDITS) && replica_knows_audits(replica);
         replica_greet(replica, peer, hello);
     } else if (!replica_is_mute(replica) && replica->callbacks.on_link_lost != NULL) {
         replica->callbacks.on_link_lost(replica->callbacks.context, id);

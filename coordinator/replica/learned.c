@@ -149,8 +149,7 @@ void replica_share_addresses(struct replica *replica) {
     for (uint32_t i = 0; replica->transport->put != NULL && i < replica->peer_count; i++) {
         struct peer *peer = &replica->peers[i];
         has_learned = has_learned || peer->config.is_learned;
-        if (peer->up && peer->told_members_index != index && !replica_is_mute(replica) &&
-            level_has(peer->feature_level, FEATURE_ADDRESSES)) {
+        if (peer->up && peer->told_members_index != index && !replica_is_mute(replica)) {
             peer->told_members_index = index;
             list_members(replica, false, text);
             replica_send(replica, peer->config.id, PEERS_MESSAGE_ADDRESSES, text, strlen(text));

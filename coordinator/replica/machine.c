@@ -73,6 +73,10 @@ static void apply_command(struct replica *replica, const struct command *command
     if (command->kind == COMMAND_LEADER) {
         replica_on_leader_applied(replica, command, result);
     }
+    if (command->kind == COMMAND_FEATURE && result == CORE_OK) {
+        /* With a snapshot at each rise, no later start applies the entries of the lower level. */
+        replica_renew_snapshot(replica);
+    }
     if (replica->callbacks.on_applied != NULL) {
         replica->callbacks.on_applied(replica->callbacks.context, index, command, result,
                                       proposed_ms);
@@ -166,9 +170,6 @@ static int machine_apply(struct raft_fsm *fsm, const struct raft_buffer *entry, 
     if (apply_entry(replica, entry, &error) != ERROR_OK) {
         fail_entry(replica, &error);
     }
-    if (replica->has_unchecked_snapshot && state_has(replica->state, FEATURE_CHECKSUMS)) {
-        replica_renew_snapshot(replica);
-    }
     return 0;
 }
 
@@ -183,8 +184,7 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
         return RAFT_BUSY;
     }
     /* A checksum would make an unproven state look sound. */
-    if (replica->trust == TRUST_DAMAGED ||
-        (replica->trust == TRUST_UNPROVEN && state_has(replica->state, FEATURE_CHECKSUMS))) {
+    if (replica->trust != TRUST_PROVEN) {
         return RAFT_BUSY;
     }
     /* libraft 0.22.1 marks an applied change of the members as committed only one step later
@@ -206,7 +206,6 @@ static int machine_snapshot(struct raft_fsm *fsm, struct raft_buffer **bufs, uns
         buffer_finish(&bytes);
         return RAFT_INVALID;
     }
-    replica->has_unchecked_snapshot = !state_has(replica->state, FEATURE_CHECKSUMS);
     struct raft_buffer *snapshot = allocate_zeroed(sizeof *snapshot);
     snapshot->len = bytes.size_bytes;
     snapshot->base = buffer_take(&bytes);
@@ -242,8 +241,8 @@ bool replica_restore_state(struct replica *replica, const void *bytes, size_t si
         fail_snapshot(replica, &error);
     } else {
         replica->has_digest = false;
-        replica->has_unchecked_snapshot = snapshot_check(bytes, size_bytes) == SNAPSHOT_UNCHECKED;
-        replica->trust = replica->has_unchecked_snapshot ? TRUST_UNPROVEN : TRUST_PROVEN;
+        bool has_checksum = snapshot_check(bytes, size_bytes) != SNAPSHOT_UNCHECKED;
+        replica->trust = has_checksum ? TRUST_PROVEN : TRUST_UNPROVEN;
         LOG_EVENT(SNAPSHOT_RESTORED, LOG_U64("index", replica->state->applied_index),
                   LOG_U64("size_bytes", size_bytes));
         replica_check_own_storage(replica);

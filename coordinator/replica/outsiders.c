@@ -10,7 +10,7 @@
  *     need that member's log, or the member may need this node's vote. So a node that isn't up to
  *     date accepts Raft's messages from outsiders.
  *
- * The state lists the removed nodes only from FEATURE_REMOVED_NODES on, and an earlier removal soon
+ * The state doesn't list a node that a release before 0.7.0 removed, and such a removal soon
  * leaves the log. The outsider's own log then tells the last two apart: a new member's log contains
  * the entry that added it, which this node lacks. */
 #include "base/number.h"

@@ -146,7 +146,7 @@ static void receive_report(struct replica *replica, struct peer *peer, const uin
         replica->leadership.phase == LEADERSHIP_ANNOUNCED  ? replica->callbacks.on_report
         : replica_known_leader(replica) == peer->config.id ? replica->callbacks.on_leader_report
                                                            : NULL;
-    if (on_report == NULL && replica->leadership.phase == LEADERSHIP_NONE) {
+    if (on_report == NULL) {
         return;
     }
     if (replica->received_report == NULL) {
@@ -156,11 +156,8 @@ static void receive_report(struct replica *replica, struct peer *peer, const uin
         complain(replica, peer, error.message);
     } else if (replica->received_report->node_id != peer->config.id) {
         complain(replica, peer, "reports for another node");
-    } else {
-        replica_note_reported_digest(replica, peer, replica->received_report);
-        if (on_report != NULL && !peer->is_damaged) {
-            on_report(replica->callbacks.context, replica->received_report);
-        }
+    } else if (!peer->is_damaged) {
+        on_report(replica->callbacks.context, replica->received_report);
     }
 }
 
@@ -175,19 +172,16 @@ static void receive_lease(struct replica *replica, struct peer *peer, const uint
     }
 }
 
-static const struct {
-    enum peers_message type;
-    enum feature feature; /* a peer without it would close the link */
-} passed_kinds[] = {
-    [REPLICA_REQUEST] = {PEERS_MESSAGE_PASSED, FEATURE_PASSED_REQUESTS},
-    [REPLICA_ANSWER] = {PEERS_MESSAGE_ANSWERED, FEATURE_PASSED_REQUESTS},
-    [REPLICA_INCIDENTS] = {PEERS_MESSAGE_INCIDENTS, FEATURE_INCIDENTS},
+static const enum peers_message passed_types[] = {
+    [REPLICA_REQUEST] = PEERS_MESSAGE_PASSED,
+    [REPLICA_ANSWER] = PEERS_MESSAGE_ANSWERED,
+    [REPLICA_INCIDENTS] = PEERS_MESSAGE_INCIDENTS,
 };
 
 static void receive_passed(struct replica *replica, uint64_t id, enum peers_message type,
                            const uint8_t *payload, size_t size_bytes) {
-    for (size_t kind = 0; kind < sizeof passed_kinds / sizeof passed_kinds[0]; kind++) {
-        if (passed_kinds[kind].type == type && replica->callbacks.on_passed != NULL) {
+    for (size_t kind = 0; kind < sizeof passed_types / sizeof passed_types[0]; kind++) {
+        if (passed_types[kind] == type && replica->callbacks.on_passed != NULL) {
             replica->callbacks.on_passed(replica->callbacks.context, id, (enum replica_passed)kind,
                                          payload, size_bytes);
         }
@@ -302,10 +296,7 @@ enum error_code replica_pass(struct replica *replica, uint64_t id, enum replica_
     if (peer == NULL || !peer->up || replica_is_mute(replica)) {
         return ERROR_UNAVAILABLE;
     }
-    if (!level_has(peer->feature_level, passed_kinds[kind].feature)) {
-        return ERROR_UNSUPPORTED;
-    }
-    replica_send(replica, id, passed_kinds[kind].type, bytes, size_bytes);
+    replica_send(replica, id, passed_types[kind], bytes, size_bytes);
     return ERROR_OK;
 }
 

@@ -98,8 +98,7 @@ static bool is_recent(const struct replica *replica, uint64_t at_ms, uint64_t wi
 }
 
 void replica_repair_peer(struct replica *replica, struct peer *peer) {
-    if (!peer->takes_audits || !may_act(replica) ||
-        is_recent(replica, peer->repaired_ms, REPAIR_EVERY_MS)) {
+    if (!may_act(replica) || is_recent(replica, peer->repaired_ms, REPAIR_EVERY_MS)) {
         return;
     }
     peer->repaired_ms = clock_boottime_ms(replica->clock);
@@ -113,8 +112,7 @@ void replica_repair_peer(struct replica *replica, struct peer *peer) {
 }
 
 void replica_record_repair(struct replica *replica, struct peer *peer) {
-    if (peer->unrecorded_index == 0 || !may_act(replica) ||
-        !state_has(replica->state, FEATURE_DAMAGE)) {
+    if (peer->unrecorded_index == 0 || !may_act(replica)) {
         return;
     }
     struct command command = {.kind = COMMAND_DAMAGE, .wall_ms = clock_wall_ms(replica->clock)};

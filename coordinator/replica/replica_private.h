@@ -9,7 +9,7 @@
  *   machine.c      libraft's access to the state: apply, snapshot, restore
  *   audit.c        comparing the nodes' states
  *   repair.c       replacing a damaged state with the leader's
- *   stored_snapshots.c  snapshots that go bad on this node's disk
+ *   stored_snapshots.c  extra snapshots, and snapshots that go bad on this node's disk
  *   vote.c         the check of the stored term and vote
  *   proposals.c    the queues of proposals and barriers
  *   transfer.c     handing the leadership over
@@ -49,7 +49,7 @@
 struct proposal {
     TAILQ_ENTRY(proposal) link;
     struct buffer bytes; /* the encoded command */
-    bool internal;       /* NODES, LEADER: before leadership is announced */
+    bool internal;       /* the replica's own, allowed before leadership is announced */
     uint64_t term;       /* that is in it */
     uint64_t proposed_ms;
     replica_proposed_cb callback;
@@ -193,7 +193,7 @@ struct peer {
     uint64_t down_ms; /* since when the link is known to be down, or 0 (claims.c) */
     /* The log index of the members whose addresses were sent over the present link, or 0. */
     uint64_t told_members_index;
-    uint32_t feature_level; /* the highest that it supports, by its HELLO */
+    uint32_t feature_level; /* the highest that it supports, by its last HELLO, or 0 */
     /* On the leader, when this peer last answered in this term. */
     uint64_t contact_ms;
     uint64_t complaint_ms, complaint_count; /* rate limit of the log */
@@ -212,11 +212,9 @@ struct peer {
     uint64_t refused_boot;
     bool says_we_were_removed; /* in its last refusal, and no link has come up since */
     bool went_back;            /* it was refused for lost data, and hasn't been accepted since */
-    bool takes_notes;          /* both versions know PEERS_MESSAGE_NOTE */
     struct wire_note told;     /* the last note sent to it over the present link */
 
     /* What the leader knows of the peer's state (audit.c, repair.c). */
-    bool takes_audits; /* both versions know PEERS_MESSAGE_AUDIT; false for this node itself */
     bool is_asked, is_damaged;
     bool needs_snapshot; /* libraft has tried to send it one, and it has shown no state since */
     struct wire_audit answer;
@@ -246,14 +244,14 @@ enum leadership_phase {
     LEADERSHIP_BARRIER,  /* the barrier of our term is under way */
     LEADERSHIP_PROPOSE,  /* it is applied: NODES and LEADER are to be proposed (again) */
     LEADERSHIP_PROPOSED, /* they are under way */
-    LEADERSHIP_APPLIED,  /* LEADER is applied; to be announced */
+    LEADERSHIP_APPLIED,  /* LEADER is applied; the audit or the feature level is awaited */
     LEADERSHIP_ANNOUNCED
 };
 
 struct leadership {
     enum leadership_phase phase;
     uint64_t term;
-    uint64_t retry_ms; /* PROPOSE: not before */
+    uint64_t retry_ms; /* the next command that begins the term isn't proposed before this time */
 };
 
 /* In TRANSFER_LEVEL, the next leader is still catching up with the log. In TRANSFER_RAFT,
@@ -380,7 +378,6 @@ struct replica {
     uint64_t digest_index;
     uint8_t digest[32];
     uint64_t snapshot_retry_index;
-    bool has_unchecked_snapshot; /* the newest snapshot has no checksum */
 
     uint64_t changed_log_index; /* of the last entry with commands, or of the restored snapshot */
     bool is_alone;              /* at the start, this node was the only voter */
@@ -508,10 +505,6 @@ enum error_code replica_each_command(const struct raft_buffer *entry,
 bool replica_restore_state(struct replica *replica, const void *bytes, size_t size_bytes);
 
 /* audit.c */
-/* False only in tests that play an older version. */
-static inline bool replica_knows_audits(const struct replica *replica) {
-    return level_has(replica->feature_level, FEATURE_AUDITS);
-}
 /* Returns whether this node may report to the leader, and show its state as the group's. */
 bool replica_trusts_state(struct replica *replica);
 /* Answers the leader's question if the log has reached its entry. Call this before the state
@@ -524,8 +517,6 @@ void replica_forget_answer(struct replica *replica, struct peer *peer);
 bool replica_may_send_snapshot(struct replica *replica);
 void replica_receive_audit(struct replica *replica, struct peer *peer,
                            const struct wire_audit *audit);
-void replica_note_reported_digest(struct replica *replica, struct peer *peer,
-                                  const struct report *report);
 
 /* repair.c */
 void replica_distrust_state(struct replica *replica, const char *why);
@@ -537,7 +528,7 @@ void replica_take_replacement(struct replica *replica);
 void replica_note_damaged_peer(struct replica *replica, struct peer *peer);
 /* Sends the leader's state to a damaged peer. Call this until the peer has the right state. */
 void replica_repair_peer(struct replica *replica, struct peer *peer);
-/* Proposes DAMAGE for the peer's last repair, as soon as the group's feature level allows. */
+/* Proposes DAMAGE for the peer's last repair, as soon as this leader may act. */
 void replica_record_repair(struct replica *replica, struct peer *peer);
 
 /* stored_snapshots.c */

@@ -21,9 +21,9 @@
  *     link, which had ended before the HELLO was written. A late HELLO on an abandoned connection
  *     may be older, but nobody receives its refusal.
  *   - For a directory with another UUID, the stored values start again at zero.
- *   - The stored values may be too low: a crash loses those that still wait for the disk, this
- *     node's own directory may have been restored, or an older version may have run meanwhile.
- *     That is harmless, because a peer may always show higher values. */
+ *   - The stored values may be too low: a crash loses those that still wait for the disk, or
+ *     this node's own directory may have been restored. That is harmless, because a peer may always
+ * show higher values. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -138,8 +138,7 @@ static void send_note(struct replica *replica, struct peer *peer) {
     raft_index stored = replica->raft.last_stored;
     const struct wire_note note = {replica->writes.stored_term,
                                    stored < committed ? stored : committed};
-    if (!peer->up || !peer->takes_notes ||
-        (note.term <= peer->told.term && note.held <= peer->told.held)) {
+    if (!peer->up || (note.term <= peer->told.term && note.held <= peer->told.held)) {
         return;
     }
     peer->told = note;
@@ -161,8 +160,6 @@ void replica_greet(struct replica *replica, struct peer *peer, const struct peer
         memcpy(peer->mark.storage, hello->storage_uuid, STORAGE_UUID_BYTES);
     }
     peer->boot = hello->boot;
-    peer->takes_notes = level_has(hello->feature_level, FEATURE_PEER_NOTES) &&
-                        level_has(replica->feature_level, FEATURE_PEER_NOTES);
     peer->told = (struct wire_note){0};
     if (!replica_is_mute(replica)) {
         send_note(replica, peer);

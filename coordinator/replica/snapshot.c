@@ -33,12 +33,11 @@ enum snapshot_condition snapshot_check(const void *bytes, size_t size_bytes) {
 enum error_code snapshot_encode(const struct state *state, struct buffer *out,
                                 struct error *error) {
     assert(out->size_bytes == 0);
-    bool has_checksum = state_has(state, FEATURE_CHECKSUMS);
-    if (has_checksum && buffer_append_room(out, SNAPSHOT_HEAD_BYTES) == NULL) {
+    if (buffer_append_room(out, SNAPSHOT_HEAD_BYTES) == NULL) {
         return error_set(error, ERROR_NO_MEMORY, "no memory for a snapshot");
     }
     enum error_code code = codec_encode_state(state, out, error);
-    if (code == ERROR_OK && has_checksum) {
+    if (code == ERROR_OK) {
         make_head((uint8_t *)out->data, out->size_bytes, (uint8_t *)out->data);
     }
     return code;

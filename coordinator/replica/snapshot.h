@@ -1,6 +1,6 @@
 /* The format of a snapshot, on disk and on the wire. A snapshot is the encoded state
- * (codec/state_codec.h). From feature level 4 on, the state's SHA-256 precedes it, because
- * libraft's own checksum covers only the snapshot's file `.meta`.
+ * (codec/state_codec.h). The state's SHA-256 precedes it, because libraft's own checksum covers
+ * only the snapshot's file `.meta`. Snapshots of releases before 0.5.0 lack that checksum.
  *
  * The checksum has the form of a protobuf field. So a version that doesn't know checksums still
  * finds the feature level, and asks for an upgrade. These functions do no I/O. */

@@ -1,8 +1,8 @@
-/* Keeps a leader from sending a snapshot that went bad on its disk, and renews a stored snapshot
- * that is damaged or has no checksum.
+/* Has libraft take a snapshot before its threshold, and keeps a leader from sending a snapshot that
+ * went bad on its disk.
  *
- * The node remembers the hash of each snapshot that it loads or writes. That also protects the
- * snapshots below feature level 4, which have no checksum of their own. */
+ * The node remembers the hash of each snapshot that it loads or writes. That also protects an old
+ * snapshot without a checksum of its own. */
 #include <assert.h>
 #include <string.h>
 
@@ -26,6 +26,17 @@ void replica_renew_snapshot(struct replica *replica) {
     /* Make libraft take a snapshot as soon as one entry follows the last snapshot. machine_snapshot
      * then restores the usual threshold. */
     raft_set_snapshot_threshold(&replica->raft, 1);
+}
+
+void replica_take_snapshot(struct replica *replica) {
+    if (replica->started && !replica_is_mute(replica)) {
+        replica_renew_snapshot(replica);
+        replica->tick(&replica->io); /* libraft compares with the threshold after each event */
+    }
+}
+
+bool replica_is_writing_snapshot(const struct replica *replica) {
+    return replica->put.active && !replica_is_mute(replica);
 }
 
 void replica_discard_snapshots(struct replica *replica) {

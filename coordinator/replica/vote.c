@@ -1,9 +1,9 @@
 /* Detects damage to the Raft term and vote, which libraft stores without a checksum (in
  * raft/metadata1 and metadata2). A node that has forgotten either could vote twice in a term.
  *
- * A checksum can't be added to those files, because older versions must still read them. So the
+ * The format of those files is libraft's, and has no room for a checksum. So the
  * file `vote` holds a copy with a checksum (slots.h). The copy is written after libraft's file, and
- * nothing waits for its sync; an older version doesn't write it at all. So the copy may be older
+ * nothing waits for its sync; the first releases didn't write it at all. So the copy may be older
  * than libraft's file, but never newer.
  *
  * If damage raises the term a little, that goes unnoticed. It is safe, because any node may begin a

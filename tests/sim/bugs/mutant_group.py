@@ -45,7 +45,7 @@ GROUP_MUTANTS = {
     "leads-unaudited": Mutant(
         "a new leader acts before it has compared its state with the others'",
         ["damage stays with its node (47)"],
-        [("coordinator/replica/leadership.c", " && replica->audit.has_passed &&", " &&"),
+        [("coordinator/replica/leadership.c", " || !replica->audit.has_passed ||", " ||"),
          ("coordinator/replica/audit.c", "leadership.phase > LEADERSHIP_BARRIER;",
           "leadership.phase == LEADERSHIP_ANNOUNCED;")],
         options=("--staged", "damaged-states"),
@@ -60,8 +60,7 @@ GROUP_MUTANTS = {
     "answers-unproven": Mutant(
         "a node shows a state from a snapshot without a checksum before the leader has confirmed it",
         ["damage stays with its node (47)"],
-        [("coordinator/replica/audit.c", "    return leader == NULL || !leader->takes_audits;",
-          "    return leader == NULL || leader->up;")],
+        [("coordinator/replica/audit.c", " && replica_known_leader(replica) == 0);", ");")],
         options=("--staged", "damaged-states"),
     ),
     "snapshot-forgets": Mutant(

@@ -118,9 +118,8 @@ static bool all_know_better(const struct sim_node *node) {
             continue;
         }
         const struct peer *peer = replica == NULL ? NULL : replica_find_peer(replica, node->id);
-        if (peer == NULL || !peer->takes_notes ||
-            (peer->mark.held <= disk_last_index(node->copy) &&
-             peer->mark.term <= node->copy->term)) {
+        if (peer == NULL || (peer->mark.held <= disk_last_index(node->copy) &&
+                             peer->mark.term <= node->copy->term)) {
             return false;
         }
     }

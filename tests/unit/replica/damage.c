@@ -13,20 +13,9 @@
 
 #define THRESHOLD 16
 
-void damage_raise_level(struct group *group, uint32_t level) {
-    static struct command command = {.kind = COMMAND_FEATURE};
-    struct group_outcome outcome = {0};
-    command.feature.level = level;
-    replica_propose(group->nodes[group_wait_leader(group)].replica, &command, group_on_proposed,
-                    &outcome);
-    group_wait_outcome(group, &outcome);
-    assert_int_equal(outcome.result, CORE_OK);
-}
-
-struct group *damage_open_group(uint32_t count, uint32_t level, uint32_t *ret_leader) {
+struct group *damage_open_group(uint32_t count, uint32_t *ret_leader) {
     struct group *group =
         group_settle(&(struct group_options){.count = count, .snapshot_threshold = THRESHOLD});
-    damage_raise_level(group, level);
     group_write(group, THRESHOLD + 2, 1);
     group_wait_equal(group);
     *ret_leader = group_wait_leader(group);
@@ -78,5 +67,21 @@ void damage_snapshot(struct group_node *node) {
     const char *name = memmem(bytes, size_bytes, GROUP_CLUSTER, strlen(GROUP_CLUSTER));
     assert_non_null(name);
     damage_flip(path, 8 * (size_t)(name - bytes));
+    free(bytes);
+}
+
+void damage_old_snapshot(struct group_node *node) {
+    char path[PATH_MAX];
+    char *bytes = NULL;
+    size_t size_bytes = 0;
+    damage_snapshot(node);
+    assert_int_equal(
+        file_read(damage_newest_snapshot(node, path), 1 << 20, &bytes, &size_bytes, NULL),
+        ERROR_OK);
+    FILE *file = fopen(path, "w");
+    assert_non_null(file);
+    assert_int_equal(fwrite(bytes + SNAPSHOT_HEAD_BYTES, size_bytes - SNAPSHOT_HEAD_BYTES, 1, file),
+                     1);
+    assert_int_equal(fclose(file), 0);
     free(bytes);
 }

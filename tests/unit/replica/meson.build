@@ -19,6 +19,7 @@ foreach name : [
   'proposals',
   'snapshot',
   'checksums',
+  'levels',
   'audit',
   'guards',
   'votes',

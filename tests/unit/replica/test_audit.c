@@ -66,25 +66,21 @@ static bool has_record(struct group *group, void *context) {
 }
 
 TEST(test_a_damaged_snapshot_is_replaced) {
-    for (uint32_t level = 3; level <= 4; level++) {
+    for (int has_checksum = 0; has_checksum <= 1; has_checksum++) {
         uint32_t leader;
         char path[PATH_MAX];
-        struct group *group = damage_open_group(3, level, &leader);
+        struct group *group = damage_open_group(3, &leader);
         uint32_t place = (leader + 1) % 3;
         struct group_node *node = &group->nodes[place];
-        damage_snapshot(node);
+        (has_checksum ? damage_snapshot : damage_old_snapshot)(node);
         group_stop_node(group, place);
         group_must_start(group, place);
-        assert_int_equal(node->replica->trust, level == 4 ? TRUST_DAMAGED : TRUST_UNPROVEN);
-        if (level == 4) { /* nor could `recover` use it */
+        assert_int_equal(node->replica->trust, has_checksum ? TRUST_DAMAGED : TRUST_UNPROVEN);
+        if (has_checksum) { /* nor could `recover` use it */
             assert_int_equal(replica_read_loaded(node->replica, &(struct state *){NULL}, NULL),
                              ERROR_CORRUPT);
         }
         wait_until_sound(group);
-        if (level == 3) { /* the history can name the node only at level 4 */
-            assert_int_equal(count_records(group, place), 0);
-            damage_raise_level(group, 4);
-        }
         group_wait(group, has_record, node);
         assert_int_equal(count_records(group, place), 1);
         /* The damage is gone from the disk too. */
@@ -97,10 +93,11 @@ TEST(test_a_damaged_snapshot_is_replaced) {
 }
 
 /* Only the leader has the last entry, so the node that is left can't be elected without it. */
-static void restart_damaged_with_the_longest_log(struct group *group, uint32_t leader) {
+static void restart_damaged_with_the_longest_log(struct group *group, uint32_t leader,
+                                                 void (*damage)(struct group_node *node)) {
     group_stop_node(group, (leader + 1) % 3);
     group_write(group, 1, 1);
-    damage_snapshot(&group->nodes[leader]);
+    damage(&group->nodes[leader]);
     group_stop(group);
     group_must_start(group, leader);
     group_must_start(group, (leader + 1) % 3);
@@ -108,9 +105,9 @@ static void restart_damaged_with_the_longest_log(struct group *group, uint32_t l
 
 TEST(test_a_damaged_node_passes_on_its_log_and_the_lead) {
     uint32_t leader;
-    struct group *group = damage_open_group(3, 4, &leader);
+    struct group *group = damage_open_group(3, &leader);
     forbid_damaged_leaders(group);
-    restart_damaged_with_the_longest_log(group, leader);
+    restart_damaged_with_the_longest_log(group, leader, damage_snapshot);
     assert_int_equal(group_wait_leader(group), (leader + 1) % 3);
     wait_until_sound(group);
     group_finish(group);
@@ -120,7 +117,7 @@ TEST(test_a_damaged_node_passes_on_its_log_and_the_lead) {
  * would lead without the entry that only the two others had acknowledged. */
 TEST(test_a_damaged_node_takes_no_vote_from_a_wiped_disk) {
     uint32_t leader;
-    struct group *group = damage_open_group(3, 4, &leader);
+    struct group *group = damage_open_group(3, &leader);
     uint32_t damaged = (leader + 1) % 3, wiped = (leader + 2) % 3;
     damage_snapshot(&group->nodes[damaged]);
     group_stop_node(group, damaged);
@@ -137,7 +134,7 @@ TEST(test_a_damaged_node_takes_no_vote_from_a_wiped_disk) {
 /* A final refusal would stop the sound leader. */
 TEST(test_an_unproven_state_that_misstates_a_disk_stops_no_other_node) {
     uint32_t leader;
-    struct group *group = damage_open_group(3, 3, &leader);
+    struct group *group = damage_open_group(3, &leader);
     uint32_t place = (leader + 1) % 3;
     struct replica *replica = group->nodes[place].replica;
     group_cut_off(group, place, true);
@@ -155,7 +152,7 @@ TEST(test_an_unproven_state_that_misstates_a_disk_stops_no_other_node) {
  * a node that was added in its absence may be the leader that has to repair it. */
 TEST(test_a_damaged_node_links_only_with_the_group_of_its_members) {
     uint32_t leader;
-    struct group *group = damage_open_group(3, 4, &leader);
+    struct group *group = damage_open_group(3, &leader);
     struct replica *replica = group->nodes[(leader + 1) % 3].replica;
     struct peer_hello hello = {.numeric_id = 99};
     replica_fill_hello(&hello, group->nodes[leader].replica);
@@ -188,7 +185,7 @@ static bool drops_audits_of(void *context, uint64_t from, uint64_t to, enum peer
 /* With the leader's state, the node without a state would outvote the slow, sound node. */
 TEST(test_a_leader_hears_every_node_before_it_passes_its_state_on) {
     uint32_t leader;
-    struct group *group = damage_open_group(3, 4, &leader);
+    struct group *group = damage_open_group(3, &leader);
     uint32_t empty = (leader + 1) % 3, sound = (leader + 2) % 3;
     damage_snapshot(&group->nodes[empty]);
     group_stop_node(group, empty);
@@ -202,11 +199,10 @@ TEST(test_a_leader_hears_every_node_before_it_passes_its_state_on) {
 }
 
 static bool is_disputed(struct group *group, void *context) {
-    uint64_t index = 0, id = 0;
+    uint64_t index = 0;
     for (uint32_t i = 0; i < group->options.count; i++) {
         struct replica *replica = group->nodes[i].replica;
-        if (replica != NULL && replica_find_difference(replica, &index, &id)) {
-            assert_int_equal(id, 0);
+        if (replica != NULL && replica_find_difference(replica, &index)) {
             *(uint32_t *)context = i;
             return true;
         }
@@ -216,9 +212,9 @@ static bool is_disputed(struct group *group, void *context) {
 
 TEST(test_two_that_differ_need_the_third) {
     uint32_t leader;
-    struct group *group = damage_open_group(3, 3, &leader);
+    struct group *group = damage_open_group(3, &leader);
     uint32_t damaged = leader;
-    restart_damaged_with_the_longest_log(group, damaged);
+    restart_damaged_with_the_longest_log(group, damaged, damage_old_snapshot);
     group_wait(group, is_disputed, &leader);
     assert_true(is_sound(&group->nodes[(damaged + 1) % 3]));
     group_must_start(group, (damaged + 2) % 3);
@@ -229,12 +225,12 @@ TEST(test_two_that_differ_need_the_third) {
 
 TEST(test_in_a_dispute_the_proven_state_leads) {
     uint32_t leader;
-    struct group *group = damage_open_group(3, 3, &leader);
+    struct group *group = damage_open_group(3, &leader);
     uint32_t sound = (leader + 1) % 3;
     forbid_damaged_leaders(group);
     group_cut_off(group, sound, true);
     group_write(group, 1, 1);
-    damage_snapshot(&group->nodes[leader]);
+    damage_old_snapshot(&group->nodes[leader]);
     group_stop_node(group, (leader + 2) % 3);
     group_stop_node(group, leader);
     group_must_start(group, leader);
@@ -253,7 +249,7 @@ static bool has_answered(struct group *group, void *peer) {
  * sound one has once needed a snapshot too must not matter. */
 TEST(test_a_leader_in_doubt_sends_no_snapshot) {
     uint32_t leader;
-    struct group *group = damage_open_group(3, 3, &leader);
+    struct group *group = damage_open_group(3, &leader);
     uint32_t sound = (leader + 1) % 3, late = (leader + 2) % 3;
     group_stop_node(group, sound);
     group_write(group, 60, 1);
@@ -297,7 +293,7 @@ static bool write_until_sound(struct group *group, void *context) {
 TEST(test_five_busy_nodes_outvote_the_leader_and_another) {
     uint32_t leader;
     bool is_writing = false;
-    struct group *group = damage_open_group(5, 4, &leader);
+    struct group *group = damage_open_group(5, &leader);
     uint64_t lost_count = group->nodes[leader].lost_count;
     forbid_damaged_leaders(group);
     damage_memory(&group->nodes[leader], 1);
@@ -314,7 +310,7 @@ TEST(test_five_busy_nodes_outvote_the_leader_and_another) {
 
 TEST(test_three_states_have_no_majority) {
     uint32_t leader;
-    struct group *group = damage_open_group(3, 4, &leader);
+    struct group *group = damage_open_group(3, &leader);
     damage_memory(&group->nodes[leader], 1);
     damage_memory(&group->nodes[(leader + 1) % 3], 2);
     group_write(group, 1, 1);
@@ -322,73 +318,5 @@ TEST(test_three_states_have_no_majority) {
     group_run_ms(group, 200);
     assert_true(is_sound(&group->nodes[(leader + 2) % 3]));
     assert_int_equal(count_records(group, (leader + 2) % 3), 0);
-    group_finish(group);
-}
-
-static bool names_a_node(struct group *group, void *context) {
-    uint64_t index = 0;
-    for (uint32_t i = 0; i < group->options.count; i++) {
-        if (group->nodes[i].leads) {
-            return replica_find_difference(group->nodes[i].replica, &index, context);
-        }
-    }
-    return false;
-}
-
-/* Sends the reports with which older versions show their digests. */
-static void send_reports(struct group *group) {
-    static struct report report;
-    for (uint32_t i = 0; i < group->options.count; i++) {
-        report.node_id = group->nodes[i].id;
-        replica_digest(group->nodes[i].replica, &report.digest_index, report.digest);
-        if (!group->nodes[i].leads) {
-            replica_send_report(group->nodes[i].replica, &report);
-        }
-    }
-}
-
-static bool report_until_named(struct group *group, void *context) {
-    send_reports(group);
-    return names_a_node(group, context);
-}
-
-static bool report_until_answered(struct group *group, void *peer) {
-    send_reports(group);
-    return has_answered(group, peer);
-}
-
-/* Otherwise a leader in doubt would think that no majority has the log, and send its snapshot. */
-TEST(test_an_older_version_counts_as_current_once_it_reports_its_state) {
-    uint32_t leader;
-    struct group *group = damage_open_group(3, 3, &leader);
-    uint32_t place = (leader + 1) % 3;
-    group->options.feature_level = 3;
-    group_stop_node(group, place);
-    group_write(group, 60, 1);
-    group_must_start(group, place);
-    group_wait_equal(group);
-    struct peer *peer = replica_find_peer(group->nodes[leader].replica, group->nodes[place].id);
-    assert_true(peer->needs_snapshot && !peer->takes_audits);
-    group_wait(group, report_until_answered, peer);
-    assert_false(peer->needs_snapshot);
-    group_finish(group);
-}
-
-TEST(test_an_older_version_is_named_but_not_repaired) {
-    uint32_t leader;
-    uint64_t id = 0;
-    struct group *group = damage_open_group(3, 3, &leader);
-    group->options.feature_level = 3;
-    for (uint32_t i = 1; i <= 2; i++) {
-        group_stop_node(group, (leader + i) % 3);
-        group_must_start(group, (leader + i) % 3);
-        group_wait_equal(group);
-    }
-    uint32_t place = (group_wait_leader(group) + 1) % 3;
-    place = place == leader ? (place + 1) % 3 : place;
-    damage_memory(&group->nodes[place], 1);
-    group_write(group, 1, 1);
-    group_wait(group, report_until_named, &id);
-    assert_int_equal(id, group->nodes[place].id);
     group_finish(group);
 }

@@ -38,7 +38,7 @@ TEST(test_every_flipped_bit_and_every_cut_of_a_snapshot_is_noticed) {
     struct error error;
     struct buffer bytes = {0};
     struct state *read = calloc(1, sizeof *read);
-    struct group *group = damage_open_group(1, 4, &leader);
+    struct group *group = damage_open_group(1, &leader);
     assert_int_equal(snapshot_encode(replica_state(group->nodes[0].replica), &bytes, &error),
                      ERROR_OK);
     assert_int_equal(snapshot_decode(bytes.data, bytes.size_bytes, read, &error), ERROR_OK);
@@ -64,20 +64,9 @@ TEST(test_damage_without_a_checksum_is_no_newer_version) {
     free(read);
 }
 
-TEST(test_a_snapshot_gets_its_checksum_when_the_level_rises) {
-    uint32_t leader;
-    struct group *group = damage_open_group(1, 3, &leader);
-    assert_int_equal(condition_of_snapshot(&group->nodes[0]), SNAPSHOT_UNCHECKED);
-    group_stop(group);
-    group_start(group);
-    damage_raise_level(group, 4);
-    assert_int_equal(condition_of_snapshot(&group->nodes[0]), SNAPSHOT_INTACT);
-    group_finish(group);
-}
-
 TEST(test_a_lone_node_refuses_its_damaged_snapshot) {
     uint32_t leader;
-    struct group *group = damage_open_group(1, 4, &leader);
+    struct group *group = damage_open_group(1, &leader);
     damage_snapshot(&group->nodes[0]);
     group_stop(group);
     assert_refused(group, "checksum");
@@ -85,28 +74,25 @@ TEST(test_a_lone_node_refuses_its_damaged_snapshot) {
 }
 
 TEST(test_a_leader_does_not_send_a_snapshot_that_went_bad) {
-    for (uint32_t level = 3; level <= 4; level++) {
-        uint32_t leader;
-        struct group *group = damage_open_group(3, level, &leader);
-        struct group_node *late = &group->nodes[(leader + 1) % 3];
-        group_stop_node(group, (leader + 1) % 3);
-        group_write(group, 60, 1);
-        damage_snapshot(&group->nodes[leader]);
-        group_must_start(group, (leader + 1) % 3);
-        group_wait_equal(group);
-        assert_string_equal(replica_state(late->replica)->cluster, GROUP_CLUSTER);
-        assert_int_equal(replica_find_peer(late->replica, group->nodes[leader].id)->complaint_count,
-                         0);
-        assert_int_not_equal(condition_of_snapshot(&group->nodes[leader]), SNAPSHOT_DAMAGED);
-        group_finish(group);
-    }
+    uint32_t leader;
+    struct group *group = damage_open_group(3, &leader);
+    struct group_node *late = &group->nodes[(leader + 1) % 3];
+    group_stop_node(group, (leader + 1) % 3);
+    group_write(group, 60, 1);
+    damage_snapshot(&group->nodes[leader]);
+    group_must_start(group, (leader + 1) % 3);
+    group_wait_equal(group);
+    assert_string_equal(replica_state(late->replica)->cluster, GROUP_CLUSTER);
+    assert_int_equal(replica_find_peer(late->replica, group->nodes[leader].id)->complaint_count, 0);
+    assert_int_not_equal(condition_of_snapshot(&group->nodes[leader]), SNAPSHOT_DAMAGED);
+    group_finish(group);
 }
 
 TEST(test_a_damaged_snapshot_is_not_installed) {
     uint32_t leader;
     struct error error;
     struct buffer bytes = {0};
-    struct group *group = damage_open_group(3, 4, &leader);
+    struct group *group = damage_open_group(3, &leader);
     struct replica *follower = group->nodes[(leader + 1) % 3].replica;
     assert_int_equal(snapshot_encode(follower->state, &bytes, &error), ERROR_OK);
     bytes.data[bytes.size_bytes / 2] ^= 1;

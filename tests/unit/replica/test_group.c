@@ -17,9 +17,9 @@ TEST(test_elects_and_applies_alike) {
     assert_int_equal(committed->node_count, 3);
     assert_string_equal(committed->cluster, GROUP_CLUSTER);
     assert_int_equal(committed->time_ms, 500);
-    assert_int_equal(committed->applied_index, 502); /* NODES, LEADER */
+    assert_int_equal(committed->applied_index, 503); /* NODES, LEADER, FEATURE */
     for (uint32_t i = 0; i < 3; i++) {
-        assert_int_equal(group->nodes[i].own_count, i == leader ? 502 : 0);
+        assert_int_equal(group->nodes[i].own_count, i == leader ? 503 : 0);
         assert_int_equal(replica_state(group->nodes[i].replica)->time_ms, 500);
     }
     group_finish(group);

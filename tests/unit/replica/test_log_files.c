@@ -235,7 +235,7 @@ TEST(a_longer_log_that_the_snapshot_replaces_is_dropped) {
     uint64_t last = 0;
     struct group *group = make_node(&last);
     for (int i = 0; i < 2; i++) {
-        find_file(group, "snapshot-2-*", false, from);
+        find_file(group, "snapshot-2-*", true, from);
         (void)TEXT_COPY(to, from);
         strrchr(to, '/')[sizeof "/snapshot"] = '3';
         assert_int_equal(rename(from, to), 0);

@@ -7,8 +7,6 @@
 #include "test.h"
 
 static const struct group_options four = {.count = 4};
-static const struct group_options four_without_list = {.count = 4,
-                                                       .feature_level = FEATURE_REMOVED_NODES - 1};
 
 struct pair {
     struct group_node *node, *other;
@@ -54,7 +52,7 @@ static uint32_t place_of(const struct group_node *node) {
 }
 
 TEST(test_a_removed_node_is_known_by_its_log_also_without_a_quorum) {
-    struct group_options options = four_without_list;
+    struct group_options options = four;
     options.snapshot_threshold = 32;
     struct group *group = group_settle(&options);
     group_write(group, 36, 1); /* after a restart, the nodes know their group from a snapshot */
@@ -74,14 +72,18 @@ static void count_passed(void *context, uint64_t from, enum replica_passed kind,
     (*(uint32_t *)context)++;
 }
 
+static void ignore_report(void *context, const struct report *report) {
+    (void)context, (void)report;
+}
+
 /* Returns a bit for each kind of message that the node reads. It complains of the payload, unless
  * it passes the message on, or the message is a list of addresses. */
 static uint32_t find_kinds_read(struct replica *replica, uint64_t from) {
     const struct replica_callbacks callbacks = replica->callbacks;
     const struct peer *peer = replica_find_peer(replica, from);
     uint32_t kinds = 0, passed_count = 0;
-    replica->callbacks =
-        (struct replica_callbacks){.on_passed = count_passed, .context = &passed_count};
+    replica->callbacks = (struct replica_callbacks){
+        .on_passed = count_passed, .on_report = ignore_report, .context = &passed_count};
     for (enum peers_message type = PEERS_MESSAGE_RAFT; type < PEERS_MESSAGE_ADDRESSES; type++) {
         uint64_t before = peer->complaint_count + passed_count;
         replica_on_message(from, type, (const uint8_t *)"\xff", 1, replica);
@@ -97,8 +99,15 @@ static uint32_t find_kinds_read(struct replica *replica, uint64_t from) {
     (KIND(RAFT) | KIND(SNAPSHOT) | KIND(NOTE) | KIND(AUDIT) | KIND(STATE) | KIND(ADDRESSES))
 #define OF_MEMBERS (KIND(REPORT) | KIND(LEASE) | KIND(PASSED) | KIND(ANSWERED) | KIND(INCIDENTS))
 
+/* The state doesn't list a node that an old release has removed. */
+static void forget_removed_nodes(struct replica *replica) {
+    replica->state->removed_nodes[0] = 0;
+    replica->state->removed_node_count = 0;
+    replica->has_digest = false;
+}
+
 TEST(test_no_message_of_a_newcomer_counts) {
-    struct group *group = group_settle(&four_without_list);
+    struct group *group = group_settle(&four);
     struct pair pair = remove_follower(group);
     uint64_t member = group->nodes[(place_of(pair.other) + 1) % 4].id;
     /* Without the list, a removed node that is wiped looks like a newcomer. The others have
@@ -109,6 +118,7 @@ TEST(test_no_message_of_a_newcomer_counts) {
         if (group->nodes[i].replica != NULL) {
             struct peer *peer = replica_find_peer(group->nodes[i].replica, pair.other->id);
             memset(peer->storage, 0, sizeof peer->storage);
+            forget_removed_nodes(group->nodes[i].replica);
         }
     }
     group_must_start(group, place_of(pair.other));

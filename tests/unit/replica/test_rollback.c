@@ -9,10 +9,7 @@
 #include "group.h"
 #include "replica_private.h"
 
-#define NOTES_LEVEL 2
-
-static const struct group_options with_notes = {
-    .count = 3, .snapshot_threshold = 16, .feature_level = NOTES_LEVEL};
+static const struct group_options with_notes = {.count = 3, .snapshot_threshold = 16};
 
 /* Replaces the directory `to` of a node by its directory `from`. */
 static void copy_tree(const struct group_node *node, const char *from, const char *to) {
@@ -274,31 +271,6 @@ TEST(test_no_file) {
     group_wait_leader(group);
     group_write(group, 1, 1);
     group_wait(group, all_know, NULL);
-    group_finish(group);
-}
-
-static bool on_note(void *context, uint64_t from, uint64_t to, enum peers_message type,
-                    const uint8_t *bytes, size_t size_bytes) {
-    (void)from;
-    (void)to;
-    (void)bytes;
-    (void)size_bytes;
-    *(uint32_t *)context += type == PEERS_MESSAGE_NOTE;
-    return true;
-}
-
-/* The first release doesn't know them. */
-TEST(test_older_versions_get_no_notes) {
-    const struct group_options options = {.count = 3, .feature_level = NOTES_LEVEL - 1};
-    uint32_t count = 0;
-    struct group *group = group_create(&options);
-    mesh_set_filter(group->mesh, on_note, &count);
-    group_bootstrap(group);
-    group_start(group);
-    (void)group_wait_leader(group);
-    group_write(group, 20, 1);
-    group_run_ms(group, 300);
-    assert_int_equal(count, 0);
     group_finish(group);
 }
 

@@ -211,22 +211,18 @@ TEST(test_hello) {
     changed.storage_uuid[3] ^= 1;
     assert_int_equal(replica_check_hello(&changed, &reason, replica), PEERS_REFUSAL_STORAGE);
     changed = hello;
-    changed.feature_level = 0; /* the group is at 1 */
+    changed.feature_level = FEATURE_LEVEL_NEWEST - 1;
     assert_int_equal(replica_check_hello(&changed, &reason, replica), PEERS_REFUSAL_VERSION);
     assert_non_null(strstr(reason.message, "install a newer one"));
     assert_false(group->nodes[leader].failed);
-    /* With a higher incarnation, the claims decide, unless the node's version has none. */
+    /* With a higher incarnation, the claims decide, whatever the node's version is. */
     changed = hello;
     changed.incarnation++;
-    changed.feature_level = FEATURE_LEVEL_NEWEST;
+    assert_int_equal(replica_check_hello(&changed, &reason, replica), PEERS_REFUSAL_OTHER);
+    changed.feature_level = FEATURE_LEVEL_FIRST;
     assert_int_equal(replica_check_hello(&changed, &reason, replica), PEERS_REFUSAL_OTHER);
     group_write(group, 10, 1);
     assert_false(group->nodes[leader].failed);
-    changed.feature_level = 4;
-    assert_int_equal(replica_check_hello(&changed, &reason, replica), PEERS_REFUSAL_OTHER);
-    group_wait_failed(&group->nodes[leader]);
-    assert_non_null(strstr(group->nodes[leader].failure.message, "newer incarnation"));
-    assert_false(group->nodes[leader].leads); /* told before it failed */
     group_finish(group);
 }
 

@@ -161,6 +161,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     /* shutdown.c */
     uv_timer_t drain_timer;
     uint64_t drain_end_ms;
+    bool has_begun_last_snapshot;
     /* During the shutdown, the number of modules that haven't finished closing. */
     int open_module_count;
 };

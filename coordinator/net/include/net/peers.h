@@ -84,14 +84,12 @@ enum peers_message {
     PEERS_MESSAGE_REPORT = 18,
     PEERS_MESSAGE_NOTE = 19,
     PEERS_MESSAGE_LEASE = 20,
-    /* Send these two only to a peer whose HELLO has a level with FEATURE_PASSED_REQUESTS
-     * (core/features.def). An older peer would close the link. */
     PEERS_MESSAGE_PASSED = 21,
     PEERS_MESSAGE_ANSWERED = 22,
-    PEERS_MESSAGE_INCIDENTS = 23, /* likewise, FEATURE_INCIDENTS */
-    PEERS_MESSAGE_AUDIT = 24,     /* likewise, FEATURE_AUDITS */
+    PEERS_MESSAGE_INCIDENTS = 23,
+    PEERS_MESSAGE_AUDIT = 24,
     PEERS_MESSAGE_STATE = 25,
-    PEERS_MESSAGE_ADDRESSES = 26, /* likewise, FEATURE_ADDRESSES */
+    PEERS_MESSAGE_ADDRESSES = 26,
 };
 
 struct peers_callbacks {

@@ -130,6 +130,11 @@ enum error_code replica_create(const struct replica_options *options, struct rep
  * call replica_stop. */
 enum error_code replica_start(struct replica *replica, struct error *error);
 
+/* Begins to write a snapshot, unless the newest one is current or the state is in doubt. Don't call
+ * this from one of the replica's callbacks. */
+void replica_take_snapshot(struct replica *replica);
+bool replica_is_writing_snapshot(const struct replica *replica);
+
 /* Ends everything and frees the replica; `closed` (may be NULL) is called once, from the loop,
  * after every pending callback has had its call. Allowed at any time after replica_create, once. */
 void replica_stop(struct replica *replica, void (*closed)(void *context), void *context);
@@ -179,8 +184,8 @@ void replica_spread_report(struct replica *replica, const struct report *report)
 /* Sends the answer to the other node that asked for leases, without a guarantee of delivery. */
 void replica_send_lease(struct replica *replica, uint64_t id, const struct lease_answer *answer);
 
-/* To another node; its on_passed gets it. ERROR_UNAVAILABLE: there is no link. ERROR_UNSUPPORTED:
- * its version can't take it. ERROR_OK: on its way, and lost if the link breaks (on_link_lost). */
+/* To another node; its on_passed gets it. ERROR_UNAVAILABLE: there is no link. ERROR_OK: on its
+ * way, and lost if the link breaks (on_link_lost). */
 enum error_code replica_pass(struct replica *replica, uint64_t id, enum replica_passed kind,
                              const void *bytes, size_t size_bytes);
 
@@ -198,10 +203,9 @@ enum error_code replica_read_loaded(struct replica *replica, struct state **ret_
  * Cached until the state changes. */
 void replica_digest(struct replica *replica, uint64_t *ret_index, uint8_t digest[32]);
 
-/* On the leader: returns true if the nodes' states differed after command *ret_index, and the
- * replica can't mend that. *ret_node_id is a node of an older version that differs from the
- * majority, or 0 if no majority agrees. */
-bool replica_find_difference(struct replica *replica, uint64_t *ret_index, uint64_t *ret_node_id);
+/* On the leader: returns true if the nodes' states differed after command *ret_index, and no
+ * majority agrees. */
+bool replica_find_difference(struct replica *replica, uint64_t *ret_index);
 
 /* Uses a renewed certificate or revocation list for new links. Closes the links whose peers
  * aren't valid under the new identity. */
