@@ -19,6 +19,7 @@ foreach module : [
   'base',
   'core',
   'codec',
+  'released',
   'config',
   'program',
   'net',
