@@ -1,11 +1,13 @@
-/* What apply checks of a move, from feature level 5 on, whatever the leader's rule answers.
+/* What apply checks of a move, whatever the leader's rule answers.
  *
  * One service with a lease, a replica set and one zone, in the regions A (0, active at first), B (1) and C (2).
  * The leader is arbitrary: it proposes any ruling, any step and any TURN at any time, and apply must refuse what does
  * harm. Apply never reads a ruling's allowance, so a ruling only drops an approval, or exempts a move.
  *
  * Time has no unit: `confirm`, `cooldown`, an hour and a lease may run out between any two events.
- * WITH and WITHOUT mean what they mean in stages.pml. */
+ *
+ * WITH is the sum of the features of a search, and WITHOUT names the one rule that the search leaves out. Both are
+ * values and not #ifdefs, so that the searches of this model can share their verifiers. */
 
 /* Features of a search. */
 #define FAULTS 1     /* regions fail, die and return */
