@@ -66,7 +66,6 @@ foreach name : [
   'steady',
   'steps',
   'target',
-  'turn_gates',
   'tries',
   'turns',
   'unfenced',

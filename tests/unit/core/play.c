@@ -276,7 +276,7 @@ void play_assert_waits(struct group *group) {
 void play_assert_turns(struct group *group, enum execution_turn turn, uint32_t to) {
     uint64_t epoch = group_service(group)->epoch;
     const struct execution *execution = group_execution(group);
-    assert_true(play_lead(group, 2));
+    assert_true(play_lead(group, 5 * CONFIRM_S));
     assert_int_equal(execution->turn, turn);
     assert_int_equal(execution->to, to);
     assert_int_equal(execution->epoch, epoch + 1);

@@ -93,7 +93,7 @@ struct group *play_open_due_undo(uint32_t features);
 struct group *play_open_due_redirection(uint32_t features);
 /* Neither apply nor the leader gives the move up, however long it waits. */
 void play_assert_waits(struct group *group);
-/* The leader proposes this TURN at once, and apply takes it. */
+/* The leader proposes this TURN when its patience is over, and apply takes it. */
 void play_assert_turns(struct group *group, enum execution_turn turn, uint32_t to);
 /* The move can be carried out. Then the region has the users and the lease, and nothing is owed. */
 void play_assert_arrives(struct group *group, uint32_t region);

@@ -26,7 +26,6 @@ static int setup_moves(void **state) {
     service->policy.lease_ms = 5000;
     group_open_with(&group, spec, group_regions);
     group_adopt_all(&group);
-    group.state->feature_level = 3;
     add_runbook(service, "prepare");
     add_runbook(service, "verify");
     add_runbook(service, "backup");
@@ -179,18 +178,6 @@ TEST(test_a_cancel_before_the_run_leaves_nothing, MOVES) {
     assert_int_equal(lease_region(group->state, 0), EAST);
 }
 
-TEST(test_at_level_4_no_run_begins_for_a_region_that_is_down_while_home_is_alive, MOVES) {
-    struct group *group = *state;
-    group->state->feature_level = group->supports = 4;
-    assert_true(group_run(group, EVERYBODY, east_down, 60, 1000, has_decided));
-    assert_int_equal(send(group, COMMAND_INTENT, STEP_LEASE, 0), CORE_OK);
-    (void)group_run(group, EVERYBODY, only_home, 2, 1000, NULL);
-    group_carry_out(group);
-    assert_int_equal(send(group, COMMAND_INTENT, STEP_BEFORE_SWITCH, 0), CORE_GATE);
-    (void)group_run(group, EVERYBODY, only_home, 60, 1000, NULL);
-    assert_true(group_execution(group)->withdrawn);
-}
-
 TEST(test_a_move_that_has_begun_the_run_is_not_withdrawn, MOVES) {
     struct group *group = *state;
     assert_true(group_run(group, EVERYBODY, east_down, 60, 1000, has_decided));
@@ -299,7 +286,6 @@ TEST(test_rules_of_the_spec, MOVES) {
     ASSERT_BREAKS(spec, before->input_count = 1);
     ASSERT_BREAKS(spec, (before->moves = MOVES_HOLD, before->expect_ms = 1000));
     ASSERT_BREAKS(spec, service->runbooks[VERIFY].steps[0] = moves);
-    assert_non_null(spec_beyond_level(spec, 2));
     (void)move(group, "us-west-2", EXECUTION_FAILOVER);
     service->before_switch[0] = '\0';
     before->timeout_ms = 0;

@@ -1,4 +1,4 @@
-/* The two bounds on Noctua's own moves, from feature level 5 on (verdict/recent_moves.c). */
+/* The two bounds on Noctua's own moves (verdict/recent_moves.c). */
 #include "plan_rules.h"
 #include "play.h"
 
@@ -220,22 +220,19 @@ TEST(test_a_redirection_that_keeps_the_lease_away_for_long_is_fruitless, PLAY) {
 }
 
 TEST(test_drills_that_were_undone_delay_no_failover, PLAY) {
-    for (uint32_t level = 5; level <= 6; level++) {
-        struct group *group = play_open(0);
-        group->state->feature_level = group->supports = level;
-        for (int drill = 0; drill < FRUITLESS_MAX; drill++) {
-            play_order(group, EXECUTION_SWITCHOVER, WEST);
-            assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
-            let_lease_run_out(group);
-            play_kill(group, WEST);
-            assert_int_equal(play_turn(group, EAST), CORE_OK);
-            group_carry_out(group);
-            play_revive(group, WEST);
-        }
-        play_vote(group, EAST, OPINION_DOWN);
-        assert_int_equal(bounds_were_fruitless(group->state, 0), level == 5);
-        assert_int_equal(play_lead(group, 3 * CONFIRM_S), level == 6);
+    struct group *group = play_open(0);
+    for (int drill = 0; drill < FRUITLESS_MAX; drill++) {
+        play_order(group, EXECUTION_SWITCHOVER, WEST);
+        assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
+        let_lease_run_out(group);
+        play_kill(group, WEST);
+        assert_int_equal(play_turn(group, EAST), CORE_OK);
+        group_carry_out(group);
+        play_revive(group, WEST);
     }
+    play_vote(group, EAST, OPINION_DOWN);
+    assert_false(bounds_were_fruitless(group->state, 0));
+    assert_true(play_lead(group, 3 * CONFIRM_S));
 }
 
 TEST(test_a_preparation_and_a_persons_cancel_are_not_fruitless, PLAY) {

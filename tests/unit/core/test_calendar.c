@@ -129,41 +129,20 @@ TEST(test_what_is_no_schedule) {
     BREAKS(at.zone.to_standard.minute = ZONE_MINUTES_MAX + 1);
 }
 
-TEST(test_what_needs_feature_level_3) {
-    struct spec *spec = spec_example();
-    struct spec_schedule *at = &spec->services[0].runbooks[0].schedule;
-    const struct spec_schedule newer[] = {
-        {.week = LAST_WEEK}, {.day = 1}, {.months = 1}, {.zone.name = "a"}};
-    spec->services[0].runbook_count = 1;
-    assert_null(spec_beyond_level(spec, 2));
-    for (size_t i = 0; i < ARRAY_LENGTH(newer); i++) {
-        *at = newer[i];
-        assert_non_null(spec_beyond_level(spec, 2));
-    }
-    free(spec);
-}
-
-TEST(test_several_days_and_backups_by_schedule_need_feature_level_4) {
+TEST(test_a_backup_has_either_a_period_or_a_time_of_day) {
     struct spec *spec = spec_example();
     struct spec_service *service = &spec->services[0];
     struct spec_backup *backup = &service->backups[0];
     service->backup_count = 1;
     *backup = (struct spec_backup){.name = "db", .bucket = "safe", .every_ms = DAY_MS};
-    assert_null(spec_beyond_level(spec, 3));
     assert_null(spec_broken_rule(spec));
     backup->schedule.kind = SCHEDULE_DAILY;
     assert_non_null(spec_broken_rule(spec));
     backup->every_ms = 0;
     assert_null(spec_broken_rule(spec));
-    assert_string_equal(spec_beyond_level(spec, 3), "`at` of a backup");
     backup->schedule.weekdays = 3;
     assert_non_null(spec_broken_rule(spec));
     backup->schedule = (struct spec_schedule){.kind = SCHEDULE_EVERY, .every_ms = DAY_MS};
     assert_non_null(spec_broken_rule(spec));
-    service->backup_count = 0;
-    service->runbook_count = 1;
-    service->runbooks[0].schedule = (struct spec_schedule){.kind = SCHEDULE_WEEKLY, .weekdays = 3};
-    assert_string_equal(spec_beyond_level(spec, 3), "several days in `at`");
-    assert_null(spec_beyond_level(spec, 4));
     free(spec);
 }

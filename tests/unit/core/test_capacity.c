@@ -52,8 +52,6 @@ TEST(test_wanted_is_the_peak_or_more, SCALED) {
     assert_int_equal(group_do(group, elsewhere), CORE_NO_SERVICE);
     struct command *stale = group_new(COMMAND_PEAK);
     assert_int_equal(group_do(group, stale), CORE_CHANGED);
-    group->state->feature_level = 1;
-    assert_int_equal(peak(group, 0, 1), CORE_NOT_SUPPORTED);
 }
 
 TEST(test_enough_is_rounded_up) {
@@ -188,34 +186,6 @@ TEST(test_a_repair_continues_the_raise, SCALED) {
     assert_false(capacity_may_continue(group->state, 0, EXECUTION_ADOPT, EAST));
 }
 
-TEST(test_older_nodes_neither_continue_nor_remember, SCALED) {
-    struct group *group = *state;
-    group->state->feature_level = 2;
-    fail_over_short(group);
-    expect_raise(group, 12, 12);
-    assert_int_equal(group_move(group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
-    assert_int_equal(capacity_still_raised(group_service(group), WEST), 0);
-    assert_int_equal(group_service(group)->raise.epoch, 0);
-}
-
-TEST(test_an_upgrade_forgets_what_ended_moves_asked_for, SCALED) {
-    struct group *group = *state;
-    group->state->feature_level = 1;
-    group_reach_level(group, 2);
-    fail_over_short(group);
-    group_reach_level(group, 3);
-    expect_raise(group, 12, 12); /* the move is open */
-    group->state->feature_level = 2;
-    struct execution *execution = &group_service(group)->execution;
-    execution->steps[group_place_of(group, "scale-app")].phase = STEP_UNKNOWN;
-    assert_int_equal(group_move(group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
-    group_carry_out(group);
-    assert_int_not_equal(capacity_last_raise(group->state, 0).asked[0], 0);
-    execution->steps[group_place_of(group, "scale-app")].phase = STEP_UNKNOWN;
-    group_reach_level(group, 3);
-    expect_raise(group, 0, group_find_step(group, "scale-app")->number);
-}
-
 TEST(test_a_raise_is_remembered_while_the_service_stays, SCALED) {
     struct group *group = *state;
     fail_over_short(group);
@@ -236,26 +206,6 @@ TEST(test_a_raise_is_remembered_while_the_service_stays, SCALED) {
         group_carry_out(group);
         expect_raise(group, rows[i].left, rows[i].left);
     }
-}
-
-/* The dead region's successor dies while its capacity still rises: the cooldown holds. */
-TEST(test_a_rising_move_counts_for_the_cooldown, SCALED) {
-    struct group *group = *state;
-    assert_true(group_run(group, WITHOUT_EAST, east_down, 60, 1000, has_decided));
-    struct execution *execution = &group_service(group)->execution;
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        execution->steps[i].phase = STEP_DONE;
-    }
-    execution->steps[group_place_of(group, "scale-app")].phase = STEP_ATTEMPTED;
-    execution->has_stages = false; /* a move with stages is dated by its records: test_give_way.c */
-    execution->phase = EXECUTION_RUNNING;
-    execution->begun_index = group->index;
-    group_service(group)->active = WEST;
-    memset(&group_service(group)->suspect, 0, sizeof group_service(group)->suspect);
-    struct gate_reading gates[GATE_COUNT];
-    (void)policy_read_gates(group->state, &group->input, 0, EAST, true, 0, NULL, gates);
-    assert_int_equal(gates[GATE_IN_PROGRESS].result, GATE_PASS);
-    assert_int_equal(gates[GATE_COOLDOWN].result, GATE_FAIL);
 }
 
 TEST(test_a_switchover_prepares_first, SCALED) {
@@ -302,41 +252,6 @@ TEST(test_a_switchover_that_isnt_ready_moves_nothing, SCALED) {
     assert_int_equal(group_execution(group)->result, RESULT_STOPPED);
     assert_false(group_service(group)->half_moved);
     assert_int_equal(group_service(group)->active, EAST);
-}
-
-/* Minutes later its region may be suspected, and the other one down or forbidden. */
-TEST(test_at_level_4_a_prepared_switchover_is_judged_anew, SCALED) {
-    struct group *group = *state;
-    group->state->feature_level = group->supports = 4;
-    assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
-    assert_int_equal(step(group, COMMAND_INTENT, "capacity", 0), CORE_OK);
-    assert_null(capacity_objection(group->state, 0));
-    assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
-    assert_int_equal(step(group, COMMAND_OUTCOME, "capacity", STEP_DONE), CORE_GATE);
-    assert_non_null(capacity_objection(group->state, 0));
-    memset(&group_service(group)->suspect, 0, sizeof group_service(group)->suspect);
-    assert_int_equal(group_override(group, OVERRIDE_VETO, "", 60000), CORE_OK);
-    assert_int_equal(step(group, COMMAND_OUTCOME, "capacity", STEP_DONE), CORE_GATE);
-    assert_int_equal(step(group, COMMAND_OUTCOME, "capacity", STEP_REFUSED), CORE_OK);
-    assert_int_equal(group_execution(group)->result, RESULT_STOPPED);
-    assert_int_equal(group_service(group)->active, EAST);
-}
-
-TEST(test_at_level_4_an_objection_names_its_cause, SCALED) {
-    struct group *group = *state;
-    group->state->feature_level = group->supports = 4;
-    struct state *s = group->state;
-    assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
-    s->services[0].debt_count = DEBT_MAX;
-    assert_non_null(strstr(capacity_objection(s, 0), "too many released steps"));
-    s->services[0].debt_count = 0;
-    s->spec.regions[WEST].max_active = 1;
-    s->services[s->spec.service_count++] = (struct service){.adopted = true, .active = WEST};
-    assert_non_null(strstr(capacity_objection(s, 0), "has no room (max_active)"));
-    s->spec.service_count--;
-    memset(s->services[0].opinions[WEST], 0, sizeof s->services[0].opinions[WEST]);
-    assert_string_equal(capacity_objection(s, 0),
-                        "the region that is to take over isn't healthy any more");
 }
 
 TEST(test_standby_is_for_quiet_times, SCALED) {
@@ -451,15 +366,6 @@ TEST(test_a_cancel_of_raising_leaves_it_moved, SCALED) {
     assert_false(execution_is_open(group_execution(group)));
     assert_int_equal(group_service(group)->active, WEST);
     assert_false(group_service(group)->half_moved);
-}
-
-TEST(test_a_move_counts_while_it_raises, SCALED) {
-    struct group *group = *state;
-    group->state->feature_level = group->supports = 3; /* later, a move counts at its cut-over */
-    begin_raising(group);
-    assert_int_equal(service_recent_moves(group->state, 0), 0);
-    group_service(group)->execution.automatic = true;
-    assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
 TEST(test_a_cancel_of_preparing_keeps_the_suspicion, SCALED) {

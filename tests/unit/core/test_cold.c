@@ -1,7 +1,7 @@
 /* A cold standby: no copies and no probes at rest, so a move raises it before it is judged. */
 #include "core/capacity.h"
 #include "core/move.h"
-#include "core_test.h"
+#include "play.h"
 
 #define CAPACITY 1 /* the step */
 
@@ -68,19 +68,10 @@ TEST(test_every_condition_counts, COLD) {
     assert_true(capacity_is_cold(group->state, 0, WEST));
 }
 
-TEST(test_a_standby_beside_a_replica_set_is_cold_from_level_6_on, COLD) {
+TEST(test_a_standby_beside_a_replica_set_is_cold, COLD) {
     struct group *group = *state;
     group->state->spec.services[0].mongo.used = true;
     assert_true(capacity_is_cold(group->state, 0, WEST));
-    group->state->feature_level = 5;
-    assert_false(capacity_is_cold(group->state, 0, WEST));
-}
-
-TEST(test_older_nodes_know_no_cold_standby, COLD) {
-    struct group *group = *state;
-    group->state->feature_level = group->supports = 2;
-    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_GATE);
-    assert_false(group_run(group, WITHOUT_EAST, east_alone_down, 60, 1000, has_decided));
 }
 
 TEST(test_a_failover_raises_it, COLD) {
@@ -113,26 +104,16 @@ TEST(test_users_leave_a_living_region_only_for_checks_that_pass, COLD) {
     assert_int_equal(group_service(group)->active, WEST);
 }
 
-TEST(test_at_level_4_apply_holds_the_switch_for_the_checks, COLD) {
+TEST(test_the_switch_waits_for_the_checks, COLD) {
     struct group *group = *state;
-    group->state->feature_level = group->supports = 4;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_OK);
-    assert_int_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_DOWN);
+    group_rule(group, 0);
+    assert_false(move_may_take_step(group->state, 0, STEP_SWITCH));
     see(group, all_up);
-    group_carry_out(group);
+    play_on(group);
     assert_int_equal(group_service(group)->active, WEST);
-}
-
-TEST(test_below_level_4_the_wait_for_copies_holds_the_users, COLD) {
-    struct group *group = *state;
-    group->state->feature_level = group->supports = 3;
-    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
-    assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
-    assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_GATE);
-    see(group, all_up);
-    assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_OK);
 }
 
 TEST(test_a_person_may_skip_the_checks, COLD) {
@@ -144,12 +125,10 @@ TEST(test_a_person_may_skip_the_checks, COLD) {
 }
 
 /* While it starts, its checks fail: that must not keep a failover from taking over. */
-TEST(test_at_level_4_a_switchover_waits_for_the_checks, COLD) {
+TEST(test_a_failover_replaces_a_switchover_that_waits_for_the_checks, COLD) {
     struct group *group = *state;
-    group->state->feature_level = group->supports = 4;
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     assert_int_equal(wait_step(group, COMMAND_INTENT, 0), CORE_OK);
-    assert_int_equal(wait_step(group, COMMAND_OUTCOME, STEP_DONE), CORE_GATE);
     assert_true(group_run(group, WITHOUT_EAST, both_down, 60, 1000, has_decided));
     assert_int_equal(group_execution(group)->kind, EXECUTION_FAILOVER);
 }

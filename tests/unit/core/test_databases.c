@@ -355,7 +355,7 @@ TEST(test_a_group_with_older_nodes_gets_readings_that_they_understand, PLAY) {
     limited.blocks_only_switchovers = true;
     database_fit_to_level(group->state, &limited);
     assert_true(limited.blocks_only_switchovers && limited.needs_primary);
-    group->state->feature_level = 6;
+    group->state->feature_level = FEATURE_LEVEL_FLOOR;
     database_fit_to_level(group->state, &limited);
     database_fit_to_level(group->state, &full);
     assert_false(limited.blocks_only_switchovers || limited.needs_primary);

@@ -141,7 +141,6 @@ TEST(test_apply_checks_the_entry, PLAY) {
     suspect_east(group);
     assert_int_equal(raise_early(group, WEST), CORE_GATE);
     spec->policy.prepare = PREPARE_SUSPECTED;
-    REFUSED_WITH(CORE_NOT_SUPPORTED, group->state->feature_level, 3);
     REFUSED_WITH(CORE_GATE, spec->mode, MODE_OBSERVE);
     REFUSED_WITH(CORE_GATE, group->state->halted, true);
     REFUSED_WITH(CORE_GATE, spec->capacity[0].standby, 12);
@@ -231,16 +230,8 @@ TEST(test_a_cold_standby_that_is_still_starting_delays_no_decision, PLAY) {
     assert_int_equal(standing_of(group->state, 0, WEST), STANDING_FAILING);
 }
 
-TEST(test_at_level_4_errors_raise_only_a_better_region, PLAY) {
-    struct group *group = open_preparing(WITH_COPIES | WITH_MORE_REGIONS);
-    group->state->feature_level = group->supports = 4;
-    play_errors(group, NORTH, ERRORS_FEW, true);
-    play_errors(group, EAST, ERRORS_TOO_MANY, false);
-    lead(group, 5);
-    assert_int_equal(rising(group), BIT(NORTH));
-    assert_int_equal(raise_early(group, WEST), CORE_GATE);
-
-    group = open_preparing(WITH_COLD);
+TEST(test_errors_raise_a_cold_standby_without_probing_it, PLAY) {
+    struct group *group = open_preparing(WITH_COLD);
     play_errors(group, EAST, ERRORS_TOO_MANY, false);
     lead(group, 5);
     assert_int_equal(rising(group), BIT(WEST));
@@ -299,7 +290,6 @@ TEST(test_a_new_spec_keeps_what_can_be_lowered, PLAY) {
     assert_int_equal(service->early_copies[0], 15);
     ASSERT_BREAKS(spec, spec->services[0].capacity[0].has_standby = false);
     ASSERT_BREAKS(spec, spec->services[0].policy.prepare = PREPARE_COUNT);
-    assert_string_equal(spec_beyond_level(spec, 3), "`prepare: suspected`");
     spec->services[0].policy.prepare = PREPARE_DECIDED;
     assert_int_equal(group_spec(group, spec), CORE_OK);
     assert_int_equal(service->raised_early, BIT(WEST));

@@ -94,20 +94,19 @@ TEST(test_a_veto_holds_the_move, ADOPTED) {
     assert_true(group_saw(group, EVENT_BLOCKED));
 }
 
-TEST(test_at_level_4_only_a_better_region_gets_the_users) {
+TEST(test_only_a_better_region_gets_the_users) {
     static const enum opinion_value seen[REGION_MAX] = {OPINION_UP, OPINION_UP, OPINION_UP,
                                                         OPINION_UP};
     struct group group;
     struct spec *spec = spec_example();
     uint32_t south = spec_add_region(spec, "ap-south-1");
     group_open_adopted_with(&group, spec);
-    group.state->feature_level = group.supports = 4;
     group.errors[EAST] = ERRORS_TOO_MANY;
+    group.errors[WEST] = ERRORS_MANY;
     group.is_better[south] = true;
     struct command *decide = group_await_decide(&group, EVERYBODY, seen);
     assert_int_equal(decide->decide.to, south);
-    decide->decide.to = WEST;
-    assert_int_equal(group_do(&group, decide), CORE_GATE);
+    assert_int_equal(group_do(&group, decide), CORE_OK);
     group_close(&group);
 }
 
@@ -130,20 +129,12 @@ TEST(test_a_move_is_withdrawn_when_the_errors_change_sides) {
     group_close(&group);
 }
 
-TEST(test_older_levels_know_no_errors, ADOPTED) {
-    struct group *group = *state;
+TEST(test_errors_need_a_window) {
     struct spec *spec = spec_example();
     struct spec_check *check = &spec->services[0].checks[0];
     check->errors_percent = 20;
     assert_string_equal(spec_broken_rule(spec), "a check's errors is out of range");
     check->errors_window_ms = 120000;
     assert_null(spec_broken_rule(spec));
-    assert_string_equal(spec_beyond_level(spec, 2), "`errors` of a check");
-    assert_null(spec_beyond_level(spec, 3));
     free(spec);
-    group->state->feature_level = 2;
-    struct command *opinion = group_new(COMMAND_OPINION);
-    opinion->opinion = (struct command_opinion){
-        .node_id = 1, .boot = 9, .spec_index = group->state->spec_index, .errors = ERRORS_MANY};
-    assert_int_equal(group_do(group, opinion), CORE_NOT_SUPPORTED);
 }

@@ -268,14 +268,10 @@ TEST(test_committed_gates, ADOPTED) {
     assert_int_equal(decide(&good), CORE_OK);
 }
 
-TEST(test_from_level_5_on_only_the_leader_judges_the_destination, ADOPTED) {
+TEST(test_only_the_leader_judges_the_destination, ADOPTED) {
     struct good good = good_decide(*state);
-    struct good at_level_4 = {good.group, group_copy_command(good.decide)};
     struct state *s = good.group->state;
     s->services[0].opinions[WEST][EU].value = OPINION_DOWN;
-    s->feature_level = 4;
-    assert_int_equal(decide(&at_level_4), CORE_GATE);
-    s->feature_level = 5;
     assert_int_equal(decide(&good), CORE_OK);
 }
 

@@ -1,4 +1,4 @@
-/* A move to the active region gives way to the next failover when that region dies. */
+/* A move that has switched gives way to the next move when its destination dies. */
 #include "core/capacity.h"
 #include "core/debts.h"
 #include "core/pending.h"
@@ -32,17 +32,17 @@ static void swap_health(struct group *group) {
     play_kill(group, WEST);
 }
 
-static void assert_takes_over(struct group *group, uint32_t to) {
-    assert_true(play_lead(group, 2 * CONFIRM_S));
-    assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
-    assert_int_equal(group_execution(group)->to, to);
+/* The users have arrived in the west and were served there, so no exemption lets them leave it. */
+static void serve_users(struct group *group) {
+    assert_false(play_lead(group, 4 * CONFIRM_S));
 }
 
-TEST(test_only_the_records_of_the_next_failover_wait_for_the_debt, PLAY) {
+TEST(test_only_the_records_of_the_next_move_wait_for_the_debt, PLAY) {
     struct group *group = open_switched(0);
     swap_health(group);
     assert_int_equal(debts_count(group_service(group)), 1);
-    assert_takes_over(group, EAST); /* no user was moved, so `cooldown` doesn't hold it */
+    play_assert_turns(group, TURN_UNDO,
+                      EAST); /* no user was moved, so `cooldown` doesn't hold it */
     assert_true(group_service(group)->half_moved);
     assert_int_equal(group_service(group)->debt_count, 1);
     assert_int_equal(move_users_region(group_service(group)), EAST);
@@ -53,7 +53,6 @@ TEST(test_only_the_records_of_the_next_failover_wait_for_the_debt, PLAY) {
     assert_false(
         step_can_start(group_execution(group), (uint32_t)(play_step(group, STEP_DNS) - steps)));
     play_assert_arrives(group, EAST);
-    assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
 TEST(test_records_that_were_never_sent_leave_no_debt, PLAY) {
@@ -61,17 +60,16 @@ TEST(test_records_that_were_never_sent_leave_no_debt, PLAY) {
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_DNS);
     play_kill(group, WEST);
-    assert_takes_over(group, EAST);
+    play_assert_turns(group, TURN_UNDO, EAST);
     assert_int_equal(group_service(group)->debt_count, 0);
     play_assert_arrives(group, EAST);
-    assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
 TEST(test_sent_records_and_a_sent_latch_both_become_debts, PLAY) {
     struct group *group = open_switched(WITH_LATCH);
     (void)send_latch(group);
     swap_health(group);
-    assert_takes_over(group, EAST);
+    play_assert_turns(group, TURN_UNDO, EAST);
     assert_int_equal(group_service(group)->debt_count, 2);
     assert_string_equal(play_step(group, STEP_SETTLE)->debt_eid,
                         group_service(group)->debts[0].eid);
@@ -79,26 +77,14 @@ TEST(test_sent_records_and_a_sent_latch_both_become_debts, PLAY) {
     assert_int_equal(debts_target_of(group_service(group), 1), DEBT_AT_LATCH);
 }
 
-/* The move itself stays open all the time, since Route 53 never reports its change in sync. */
-TEST(test_cooldown_holds_the_way_back_once_the_records_are_accepted, PLAY) {
-    struct group *group = open_switched(0);
-    play_next(group);
-    assert_int_equal(play_step(group, STEP_DNS)->phase, STEP_ACCEPTED);
-    assert_int_equal(move_users_region(group_service(group)), WEST);
-    swap_health(group);
-    assert_false(play_lead(group, COOLDOWN_S - 2 * CONFIRM_S));
-    assert_true(has_suspect(group));
-    assert_true(play_lead(group, 4 * CONFIRM_S));
-}
-
 TEST(test_cooldown_ends_while_only_the_latch_waits_for_the_dead_region, PLAY) {
     struct group *group = open_switched(WITH_LATCH);
     play_next(group);
     play_next(group);
     assert_int_equal(play_step(group, STEP_DNS)->phase, STEP_DONE);
+    serve_users(group);
     swap_health(group);
-    assert_null(group_next_step(group, 0));
-    assert_false(play_lead(group, COOLDOWN_S - 2 * CONFIRM_S));
+    assert_false(play_lead(group, COOLDOWN_S - 6 * CONFIRM_S));
     assert_true(play_lead(group, 4 * CONFIRM_S));
 }
 
@@ -108,8 +94,8 @@ TEST(test_only_an_armed_latch_starts_the_cooldown, PLAY) {
         struct command_step latch = send_latch(group);
         group_service(group)->armed = is_armed;
         assert_int_equal(group_step(group, COMMAND_ACCEPTED, &latch), CORE_OK);
-        swap_health(group);
-        assert_int_equal(play_lead(group, 2 * CONFIRM_S), !is_armed);
+        assert_int_equal(move_users_region(group_service(group)), is_armed ? WEST : EAST);
+        assert_int_equal(service_last_move_ms(group->state, 0) != 0, is_armed);
     }
 }
 
@@ -124,9 +110,7 @@ TEST(test_the_latch_moves_no_users_to_a_third_region, PLAY) {
     group_service(group)->armed = true;
     assert_int_equal(group_step(group, COMMAND_ACCEPTED, &latch), CORE_OK);
     assert_int_equal(move_users_region(group_service(group)), EAST);
-    play_vote(group, EAST, OPINION_UP);
-    play_kill(group, NORTH);
-    assert_takes_over(group, EAST); /* `cooldown` hasn't begun */
+    assert_int_equal(service_last_move_ms(group->state, 0), 0);
 }
 
 TEST(test_max_moves_holds_the_way_back_until_its_window_has_passed, PLAY) {
@@ -134,8 +118,11 @@ TEST(test_max_moves_holds_the_way_back_until_its_window_has_passed, PLAY) {
     struct spec_policy *policy = &group->state->spec.services[0].policy;
     policy->max_moves = 1;
     policy->max_moves_window_ms = 600000;
+    policy->cooldown_ms = 0;
+    play_on(group);
+    serve_users(group);
     swap_health(group);
-    assert_false(play_lead(group, 600 - 2 * CONFIRM_S));
+    assert_false(play_lead(group, 600 - 6 * CONFIRM_S));
     assert_true(play_lead(group, 4 * CONFIRM_S));
 }
 
@@ -153,14 +140,13 @@ TEST(test_a_failover_by_a_person_gives_way_only_to_a_person, PLAY) {
     play_assert_arrives(group, EAST);
 }
 
-TEST(test_a_move_home_that_cannot_begin_gives_way_to_a_person, PLAY) {
+TEST(test_a_move_home_to_a_dead_region_gives_way_to_a_person, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     (void)play_begin_run(group);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
     play_order(group, EXECUTION_SWITCHOVER, EAST);
     play_kill(group, EAST);
-    assert_null(group_next_step(group, 0));
     assert_false(play_lead(group, 2 * CONFIRM_S));
     play_order(group, EXECUTION_FAILOVER, WEST);
     play_assert_arrives(group, WEST);
@@ -184,10 +170,11 @@ TEST(test_a_move_does_not_give_way_while_its_forced_config_is_under_way, PLAY) {
 
 TEST(test_a_move_does_not_give_way_without_room_for_its_debts, PLAY) {
     struct group *group = open_switched(0);
+    play_vote(group, WEST, OPINION_DOWN);
     group_service(group)->debt_count = DEBT_MAX - 2;
-    assert_false(move_holds_failover(group_service(group), true));
+    assert_false(move_holds_failover(group_service(group), false));
     group_service(group)->debt_count++;
-    assert_true(move_holds_failover(group_service(group), true));
+    assert_true(move_holds_failover(group_service(group), false));
 }
 
 TEST(test_without_zones_the_switch_starts_the_cooldown, PLAY) {
@@ -219,16 +206,15 @@ TEST(test_errors_open_no_window_while_the_move_arrives, PLAY) {
 TEST(test_the_window_outlasts_steps_and_a_cancel_of_the_move, PLAY) {
     struct group *group = play_open(0);
     play_failover(group);
-    play_until(group, STEP_DNS);
+    play_until_sent(group, STEP_DNS);
+    play_next(group); /* the records are accepted */
     play_vote(group, WEST, OPINION_DOWN);
     assert_false(play_lead(group, 5));
     uint64_t index = group_service(group)->suspect.index;
     assert_true(has_suspect(group));
-    play_next(group);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    play_on(group);
     assert_int_equal(group_service(group)->suspect.index, index);
-    swap_health(group);
-    assert_false(play_lead(group, 2 * COOLDOWN_S)); /* a person has left it half-moved */
 }
 
 TEST(test_an_undo_gives_way_when_the_origin_dies, PLAY) {
@@ -237,55 +223,49 @@ TEST(test_an_undo_gives_way_when_the_origin_dies, PLAY) {
     (void)play_begin_run(group);
     play_kill(group, WEST);
     assert_int_equal(play_turn(group, EAST), CORE_OK);
-    const struct run *run = play_begin_run(group);
     play_kill(group, EAST);
-    assert_takes_over(group, NORTH);
-    assert_int_equal(run->phase, RUN_ABORTED);
+    assert_true(play_lead(group, 8 * CONFIRM_S));
+    assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
     play_assert_arrives(group, NORTH);
 }
 
+/* A switchover's records are accepted, and a failover out of the west has just taken its place. */
+static struct group *open_takeover(uint32_t features) {
+    struct group *group = play_open(features);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until_sent(group, STEP_DNS);
+    play_next(group);
+    play_kill(group, WEST);
+    assert_true(play_lead(group, 2 * CONFIRM_S));
+    assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
+    return group;
+}
+
 TEST(test_a_takeover_that_lapses_is_decided_again, PLAY) {
-    struct group *group = open_switched(0);
-    swap_health(group);
-    assert_takes_over(group, EAST);
+    struct group *group = open_takeover(0);
     assert_int_equal(group_leader(group, 3), CORE_OK);
     assert_int_equal(group_execution(group)->result, RESULT_LAPSED);
-    assert_int_equal(move_users_region(group_service(group)), EAST);
-    assert_takes_over(group, EAST);
-    assert_int_equal(move_users_region(group_service(group)), EAST);
+    play_assert_turns(group, TURN_UNDO, WEST); /* a new leader needs `confirm` to decide */
+    assert_true(play_lead(group, 2 * CONFIRM_S));
+    assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
     play_assert_arrives(group, EAST);
 }
 
 /* Nobody else would put the records right, or give the lease to anybody. */
 TEST(test_a_takeover_is_undone_rather_than_ended, PLAY) {
-    struct group *group = open_switched(WITH_COPIES);
-    swap_health(group);
-    assert_takes_over(group, EAST);
+    struct group *group = open_takeover(WITH_COPIES);
     play_next(group);
     play_vote(group, WEST, OPINION_UP);
     play_kill(group, EAST);
-    assert_int_equal(service_recent_moves(group->state, 0), 1);
-    assert_true(play_lead(group, 2));
-    assert_int_equal(group_execution(group)->turn, TURN_UNDO);
+    play_assert_turns(group, TURN_UNDO, WEST);
     play_assert_arrives(group, WEST);
-    assert_int_equal(service_recent_moves(group->state, 0), 2);
 }
 
-TEST(test_errors_do_not_hold_a_takeover, PLAY) {
-    struct group *group = open_switched(0);
-    swap_health(group);
-    assert_takes_over(group, EAST);
-    play_next(group);
-    play_errors(group, EAST, ERRORS_MANY, false);
-    play_revive(group, WEST);
-    play_assert_arrives(group, EAST);
-}
-
-/* The takeover's origin is the west, but the records still name the east. */
+/* The redirection's origin is the west, but the records still name the east. */
 TEST(test_records_leave_only_a_dead_region_for_one_that_is_down, PLAY) {
     struct group *group = open_switched(WITH_MORE_REGIONS);
     play_kill(group, WEST);
-    assert_takes_over(group, NORTH);
+    play_assert_turns(group, TURN_REDIRECT, NORTH);
     play_until(group, STEP_DNS);
     play_vote(group, NORTH, OPINION_DOWN);
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_NONE);
@@ -312,11 +292,9 @@ TEST(test_no_failover_goes_back_to_a_cold_origin_that_is_down, PLAY) {
     play_vote(group, WEST, OPINION_UP);
     play_until_sent(group, STEP_DNS);
     play_kill(group, WEST);
-    assert_false(play_lead(group, 3 * CONFIRM_S));
-    assert_true(has_suspect(group));
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_GATE);
     play_vote(group, EAST, OPINION_UP);
-    assert_takes_over(group, EAST);
+    play_order(group, EXECUTION_FAILOVER, EAST);
 }
 
 TEST(test_the_records_of_a_cancelled_move_stay_in_the_living_region, PLAY) {
@@ -340,18 +318,6 @@ TEST(test_a_cancel_does_not_hide_where_the_users_are, PLAY) {
     play_until(group, STEP_DNS);
     play_kill(group, NORTH);
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_DOWN);
-}
-
-TEST(test_a_takeover_that_has_promoted_nothing_is_undone_when_it_is_held, PLAY) {
-    struct group *group = play_open(0);
-    play_order(group, EXECUTION_SWITCHOVER, WEST);
-    play_until(group, STEP_DNS);
-    play_kill(group, WEST);
-    assert_true(play_lead(group, 3 * CONFIRM_S));
-    play_next(group);
-    play_revive(group, WEST);
-    play_vote(group, EAST, OPINION_DOWN);
-    play_assert_turns(group, TURN_UNDO, WEST);
 }
 
 TEST(test_the_second_zone_follows_the_first_out_of_a_dead_region, PLAY) {
@@ -394,16 +360,13 @@ TEST(test_only_the_fence_of_a_debt_allows_a_second_intent_at_the_latch, PLAY) {
     char of_latch[FENCE_SIZE];
     (void)send_latch(group);
     swap_health(group);
-    assert_takes_over(group, EAST);
+    play_assert_turns(group, TURN_UNDO, EAST);
     play_until_sent(group, STEP_DNS);
     (void)send_latch(group);
     const struct service *service = group_service(group);
     fence_format_void(of_latch, group->state->cluster, service->debts[service->debt_count - 1].eid);
     assert_int_equal(intend_latch_again(group, "prod/nocturnal/5.1/0"), CORE_PHASE);
     assert_int_equal(intend_latch_again(group, "prod/nocturnal/5.2/0"), CORE_PHASE);
-    group->state->feature_level = 3;
-    assert_int_equal(intend_latch_again(group, of_latch), CORE_PHASE);
-    group->state->feature_level = 4;
     assert_int_equal(intend_latch_again(group, of_latch), CORE_OK);
     assert_int_equal(intend_latch_again(group, of_latch), CORE_PHASE);
 }
@@ -415,7 +378,7 @@ TEST(test_a_read_of_a_debts_fence_at_the_latch_starts_the_step_over, PLAY) {
     const char *why;
     (void)send_latch(group);
     swap_health(group);
-    assert_takes_over(group, EAST);
+    play_assert_turns(group, TURN_UNDO, EAST);
     play_until_sent(group, STEP_DNS);
     uint32_t latch = send_latch(group).step;
     struct service *service = group_service(group);
@@ -453,10 +416,4 @@ TEST(test_a_cold_standby_counts_as_dead_only_while_it_is_probed, PLAY) {
     assert_int_equal(standing_of(group->state, 0, NORTH), STANDING_DEAD);
     assert_true(move_keeps_users_in(group->state, 0, NORTH));
     assert_false(move_keeps_users_in(group->state, 0, EAST)); /* the move's origin is probed */
-}
-
-/* These are the frozen rules of level4_moves.c. test_rulings.c and test_rule.c have today's. */
-int main(void) {
-    group_use_level(4);
-    return test_run_all(NULL, NULL);
 }

@@ -237,7 +237,6 @@ TEST(test_plans_with_a_debt_at_the_latch, LATCHED) {
 
 /* A repair was released while Route 53 didn't answer. */
 static void owe_the_zone(struct group *group) {
-    group->state->feature_level = 3;
     arm(group);
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_REPAIR, 0), CORE_OK);
     while (group_find_step(group, "dns")->phase != STEP_ATTEMPTED) {
@@ -285,20 +284,8 @@ TEST(test_which_moves_pass_a_debt_at_a_zone, LATCHED) {
     owe_the_zone(group);
     assert_false(switch_waits_for_debt(group, EXECUTION_FAILOVER, WEST));
     assert_false(switch_waits_for_debt(group, EXECUTION_FAILOVER, EAST));
-    assert_true(switch_waits_for_debt(group, EXECUTION_FAILOVER, EU));
+    assert_false(switch_waits_for_debt(group, EXECUTION_FAILOVER, EU));
     assert_true(switch_waits_for_debt(group, EXECUTION_SWITCHOVER, WEST));
     group_service(group)->debts[0].of_set = true;
     assert_true(switch_waits_for_debt(group, EXECUTION_FAILOVER, WEST));
-    group_service(group)->debts[0].of_set = false;
-    group->state->feature_level = 2;
-    assert_true(switch_waits_for_debt(group, EXECUTION_FAILOVER, WEST));
-}
-
-TEST(test_it_waits_for_its_level, LATCHED) {
-    struct group *group = *state;
-    assert_string_equal(spec_beyond_level(&group->state->spec, 1), "`latch`");
-    assert_null(spec_beyond_level(&group->state->spec, 2));
-    group->state->spec.services[0].policy.switchover_needs_dns = true;
-    assert_string_equal(spec_beyond_level(&group->state->spec, 2), "`switchover_needs_dns`");
-    assert_null(spec_beyond_level(&group->state->spec, 3));
 }

@@ -48,12 +48,6 @@ static void note_unserved(struct group *group) {
     assert_int_equal(group_do(group, command), CORE_OK);
 }
 
-/* At this level, apply itself ends outages. */
-static struct group *at_level_3(struct group *group) {
-    group->state->feature_level = group->supports = 3;
-    return group;
-}
-
 static void see_all_up(struct group *group) {
     assert_true(group_run(group, EVERYBODY, all_up, 1, 0, NULL));
 }
@@ -72,10 +66,10 @@ static void switch_to_west(struct group *group) {
     assert_string_equal(open_one(group)->active, "us-west-2");
 }
 
-/* --- the beginning, and the end below feature level 4 --- */
+/* --- the beginning, and the earliest end --- */
 
 TEST(test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done, ADOPTED) {
-    struct group *group = at_level_3(*state);
+    struct group *group = *state;
     group->state->spec.services[0].records[0].ttl_s = 20;
     pass(group, 60 * SECOND);
     uint64_t began_ms = group->wall_ms - 9 * SECOND;
@@ -87,6 +81,7 @@ TEST(test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done, ADOPTED
     assert_int_equal(group->state->outage_count, 0);
     pass(group, 7 * SECOND);
     group_carry_out(group);
+    end_with(group, OUTAGE_PROOF_LACKING);
     assert_int_equal(last(group)->began_wall_ms, began_ms);
     assert_int_equal(last(group)->ended_wall_ms, group->wall_ms);
     assert_int_equal(last(group)->epoch, group_service(group)->epoch);
@@ -97,7 +92,7 @@ TEST(test_an_outage_lasts_from_the_first_failed_probe_until_dns_is_done, ADOPTED
 
 TEST(test_one_observer_and_a_standby_make_no_outage, ADOPTED) {
     static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOWN};
-    struct group *group = at_level_3(*state);
+    struct group *group = *state;
     assert_int_equal(group_opinion(group, EU, EAST, OPINION_DOWN), CORE_OK);
     assert_int_equal(open_one(group)->began_wall_ms, 0);
     assert_true(group_run(group, EVERYBODY, west_down, 3, SECOND, NULL));
@@ -105,11 +100,12 @@ TEST(test_one_observer_and_a_standby_make_no_outage, ADOPTED) {
 }
 
 TEST(test_outages_neither_overlap_nor_precede_the_ledger, ADOPTED) {
-    struct group *group = at_level_3(*state);
+    struct group *group = *state;
     uint64_t earliest_ms = group_service(group)->watched_wall_ms;
     for (uint32_t i = 0; i < OUTAGE_MAX + 2; i++) {
         lose_east(group, HOUR);
         see_all_up(group);
+        end_with(group, OUTAGE_PROOF_LACKING);
         assert_int_equal(last(group)->began_wall_ms, earliest_ms);
         assert_int_equal(last(group)->epoch, 0);
         earliest_ms = last(group)->ended_wall_ms;
@@ -121,11 +117,12 @@ TEST(test_outages_neither_overlap_nor_precede_the_ledger, ADOPTED) {
     assert_int_equal(open_one(group)->began_wall_ms, group_service(group)->watched_wall_ms);
     group->wall_ms -= HOUR; /* a leader whose clock is behind */
     assert_int_equal(group_opinion(group, WEST, EAST, OPINION_UP), CORE_OK);
+    end_with(group, OUTAGE_PROOF_LACKING);
     assert_int_equal(last(group)->ended_wall_ms, last(group)->began_wall_ms);
 }
 
-TEST(test_refused_dns_keeps_the_outage_open_until_a_repair, ADOPTED) {
-    struct group *group = at_level_3(*state);
+TEST(test_after_refused_dns_users_await_a_repair, ADOPTED) {
+    struct group *group = *state;
     switch_to_west(group);
     struct command_step refused = {.step = group_place_of(group, "dns"), .outcome = STEP_REFUSED};
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
@@ -133,32 +130,33 @@ TEST(test_refused_dns_keeps_the_outage_open_until_a_repair, ADOPTED) {
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
     assert_true(open_one(group)->awaits_traffic);
     group_carry_out(group);
-    assert_int_equal(group->state->outage_count, 1);
+    assert_false(open_one(group)->awaits_traffic);
 }
 
-TEST(test_records_by_a_person_end_the_outage, ADOPTED) {
-    struct group *group = at_level_3(*state);
+TEST(test_records_by_a_person_bring_the_users, ADOPTED) {
+    struct group *group = *state;
     switch_to_west(group);
     struct command_step refused = {.step = group_place_of(group, "dns"), .outcome = STEP_REFUSED};
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_ADOPT, 0), CORE_OK);
     group_carry_out(group);
-    assert_int_equal(group->state->outage_count, 1);
+    assert_false(open_one(group)->awaits_traffic);
 }
 
 TEST(test_an_armed_latch_ends_the_outage_without_the_records, ADOPTED) {
-    struct group *group = at_level_3(*state);
+    struct group *group = *state;
     change_spec(group, spec_add_latch);
     group_service(group)->armed = true;
     switch_to_west(group);
     struct command_step refused = {.step = group_place_of(group, "dns"), .outcome = STEP_REFUSED};
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &refused), CORE_OK);
     group_carry_out(group);
+    end_with(group, OUTAGE_PROOF_LACKING);
     assert_int_equal(last(group)->ttl_ms, 40 * SECOND);
 }
 
 TEST(test_a_latch_that_is_not_armed_moves_no_user, ADOPTED) {
-    struct group *group = at_level_3(*state);
+    struct group *group = *state;
     change_spec(group, spec_add_latch);
     switch_to_west(group);
     struct command_step refused = {.step = group_place_of(group, "dns"), .outcome = STEP_REFUSED};
@@ -168,29 +166,31 @@ TEST(test_a_latch_that_is_not_armed_moves_no_user, ADOPTED) {
 }
 
 TEST(test_a_destination_that_is_down_serves_nobody, ADOPTED) {
-    struct group *group = at_level_3(*state);
+    struct group *group = *state;
     switch_to_west(group);
     assert_true(group_run(group, WITHOUT_EAST, both_down, 35, SECOND, NULL));
     group_carry_out(group);
-    assert_int_equal(group->state->outage_count, 0);
+    assert_int_equal(group_do(group, new_entry(group, OUTAGE_PROOF_LACKING)), CORE_CHANGED);
     see_all_up(group);
+    end_with(group, OUTAGE_PROOF_LACKING);
     assert_int_equal(group->state->outage_count, 1);
 }
 
 TEST(test_errors_that_move_the_service_are_one_outage, ADOPTED) {
-    struct group *group = at_level_3(*state);
+    struct group *group = *state;
     group->errors[EAST] = ERRORS_TOO_MANY;
     group->is_better[WEST] = true;
     assert_true(group_run(group, EVERYBODY, all_up, 60, SECOND, has_decided));
     assert_int_equal(group->state->outage_count, 0);
     group_carry_out(group);
+    end_with(group, OUTAGE_PROOF_LACKING);
     assert_int_equal(group->state->outage_count, 1);
     assert_true(last(group)->of_errors);
     assert_true(last(group)->ended_wall_ms - last(group)->began_wall_ms >= 30 * SECOND);
 }
 
 TEST(test_a_release_ends_the_record, ADOPTED) {
-    struct group *group = at_level_3(*state);
+    struct group *group = *state;
     lose_east(group, 0);
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_RELEASE, 0), CORE_OK);
     group_carry_out(group);
@@ -365,17 +365,6 @@ TEST(test_a_redirected_move_ends_the_outage_in_the_third_region, PLAY) {
     assert_int_equal(last(group)->epoch, group_service(group)->epoch);
 }
 
-TEST(test_an_outage_that_began_at_level_3_ends_by_the_entry, ADOPTED) {
-    struct group *group = at_level_3(*state);
-    switch_to_west(group);
-    assert_int_equal(group_do(group, new_entry(group, OUTAGE_PROOF_REQUEST)), CORE_NOT_SUPPORTED);
-    group->state->feature_level = group->supports = 4;
-    group_carry_out(group);
-    assert_int_equal(group->state->outage_count, 0);
-    end_with(group, OUTAGE_PROOF_REQUEST);
-    assert_int_equal(group->state->outage_count, 1);
-}
-
 /* --- backups and drills --- */
 
 static void add_runbooks(struct spec *spec) {
@@ -521,24 +510,6 @@ TEST(test_an_aborted_backup_is_bad, ADOPTED) {
     expect_backups(group, (struct run_tally){.bad = 1});
 }
 
-TEST(test_all_of_it_waits_for_feature_level_3, ADOPTED) {
-    struct group *group = *state;
-    group->state->feature_level = group->supports = 2;
-    lose_east(group, 5 * SECOND);
-    assert_int_equal(group_service(group)->opinions[EAST][WEST].value, OPINION_DOWN);
-    assert_int_equal(open_one(group)->began_wall_ms, 0);
-    struct command *command = group_new(COMMAND_OPINION);
-    command->opinion = (struct command_opinion){
-        .node_id = 2, .boot = 9, .spec_index = group->state->spec_index, .failing_ms = 1};
-    assert_int_equal(group_do(group, command), CORE_NOT_SUPPORTED);
-
-    struct spec *spec = spec_example();
-    spec->services[0].backup_count = 1;
-    assert_string_equal(spec_beyond_level(spec, 2), "`backups`");
-    assert_null(spec_beyond_level(spec, 3));
-    free(spec);
-}
-
 TEST(test_rules_of_watched_backups, ADOPTED) {
     static const struct spec_backup wrong[] = {{.bucket = "b", .every_ms = 1},
                                                {.name = "a", .bucket = "b/", .every_ms = 1},
@@ -612,7 +583,5 @@ TEST(test_a_time_without_a_quorum_is_refused_if_it_may_be_wrong, ADOPTED) {
     group->state->services[0].released = false;
     lose_east(group, 0);
     assert_int_equal(group_do(group, new_entry_of_quorum(group)), CORE_CHANGED);
-    group->state->feature_level = 5;
-    assert_int_equal(group_do(group, new_entry_of_quorum(group)), CORE_NOT_SUPPORTED);
     assert_int_equal(group->state->outage_count, 0);
 }

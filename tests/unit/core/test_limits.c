@@ -248,20 +248,6 @@ TEST(test_blobs, ADOPTED) {
     assert_int_equal(group_do(group, command), CORE_OK);
 }
 
-/* Nodes of the first release have no more places, and must hold the same state. */
-TEST(test_blobs_at_level_1, ADOPTED) {
-    struct group *group = *state;
-    assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
-    assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
-    for (uint32_t i = 0; i < BLOB_LEVEL_1_MAX - 1; i++) {
-        group->state->blobs[i].used = true;
-    }
-    group->state->feature_level = 1;
-    assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_LIMIT);
-    group->state->feature_level = 2;
-    assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK);
-}
-
 TEST(test_indexes_rise, ADOPTED) {
     struct group *group = *state;
     struct command *command = group_new(COMMAND_EXPIRE);

@@ -104,8 +104,6 @@ TEST(test_late_or_wrong_entries_change_nothing, ADOPTED) {
     assert_int_equal(tell(group, 3), CORE_OK);
     assert_int_equal(tell(group, 2), CORE_CHANGED);
     assert_int_equal(message_told(group->state, 0, "chat"), 3);
-    group->state->feature_level = FEATURE_LEVEL_FIRST;
-    assert_int_equal(tell(group, 4), CORE_NOT_SUPPORTED);
 }
 
 TEST(test_names_of_older_moves_make_room, ADOPTED) {
@@ -259,8 +257,6 @@ TEST(test_wrong_entries_about_runs_change_nothing, ADOPTED) {
     assert_int_equal(tell_of_run(group, 1, AGAIN + 1, MESSAGE_FIRST), CORE_CHANGED);
     assert_int_equal(tell_of_run(group, 1, INITIAL + 1, 3), CORE_OK);
     assert_int_equal(tell_of_run(group, 1, INITIAL + 1, 2), CORE_CHANGED);
-    group->state->feature_level = 2;
-    assert_int_equal(tell_of_run(group, 1, INITIAL + 1, 4), CORE_NOT_SUPPORTED);
     assert_int_equal(message_told_of_run(run, "chat"), 3);
 }
 

@@ -1,4 +1,4 @@
-/* Votes and majority writes, and what follows from them at feature level 3: delayed voters, the w:1
+/* Votes and majority writes, and what follows from them: delayed voters, the w:1
  * write, the old side. Real servers judge the same counts in
  * tests/integration/mongo/test_mongo_counts.py. */
 #include "core/mongo_login.h"
@@ -84,22 +84,15 @@ static bool writes_alone(struct scene *scene, uint32_t skip) {
                               skip);
 }
 
-TEST(test_a_delayed_voter_holds_the_move_from_level_3_on, ADOPTED) {
+TEST(test_a_delayed_voter_holds_the_move, ADOPTED) {
     struct scene scene = stalled_scene(state);
     assert_int_equal(group_move(scene.group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_GATE);
-    scene.group->state->feature_level = 2;
-    assert_int_equal(group_move(scene.group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
-    assert_int_equal(group_execution(scene.group)->mongo.feature_level, 0);
 }
 
 TEST(test_only_a_skipped_gate_that_fails_allows_a_w1_write, ADOPTED) {
     struct scene scene = stalled_scene(state);
     assert_true(writes_alone(&scene, SKIP_DATA));
     assert_false(writes_alone(&scene, 0));
-    make_arbiter(member(&scene, X1));
-    scene.group->state->feature_level = 2;
-    assert_false(writes_alone(&scene, SKIP_DATA));
-    scene.group->state->feature_level = 3;
     scene.facts = mongo_example();
     assert_false(writes_alone(&scene, SKIP_DATA));
 }
@@ -141,8 +134,6 @@ TEST(test_apply_takes_no_person_s_move_towards_the_old_side, ADOPTED) {
     look(&scene);
     group_service(scene.group)->forced_epoch = 5;
     assert_int_equal(group_move(scene.group, "us-west-2", EXECUTION_FAILOVER, skip), CORE_GATE);
-    scene.group->state->feature_level = 3;
-    assert_int_equal(group_move(scene.group, "us-west-2", EXECUTION_FAILOVER, skip), CORE_OK);
 }
 
 static bool config_gate_fails(struct scene *scene, uint64_t fence_epoch, bool automatic) {
@@ -163,8 +154,6 @@ TEST(test_the_old_side_fails_a_gate_that_nobody_skips, ADOPTED) {
     assert_true(config_gate_fails(&scene, 4, false));
     assert_false(config_gate_fails(&scene, 5, true));
     assert_false(config_gate_fails(&scene, 0, true));
-    scene.group->state->feature_level = 2;
-    assert_false(config_gate_fails(&scene, 4, true));
 }
 
 static const char *refusal_of_x1(struct scene *scene) {

@@ -22,10 +22,8 @@ static enum core_error steer(struct scene *scene, enum mongo_steer value) {
     return apply_set(scene, mongo);
 }
 
-/* The scene at feature level 3. */
 static struct scene steered(void **state, enum mongo_steer value) {
     struct scene scene = scene_of(state);
-    scene.group->state->feature_level = 3;
     assert_int_equal(steer(&scene, value), CORE_OK);
     return scene;
 }
@@ -43,14 +41,8 @@ static uint32_t gates_with(struct scene *scene, enum gate_result result) {
     return bits;
 }
 
-TEST(test_steer_needs_level_3, ADOPTED) {
+TEST(test_steer_has_a_known_value, ADOPTED) {
     struct scene scene = scene_of(state);
-    scene.group->state->feature_level = 2;
-    assert_int_equal(steer(&scene, MONGO_STEER_PRIMARY), CORE_NOT_SUPPORTED);
-    assert_int_equal(steer(&scene, MONGO_STEER_NONE), CORE_NOT_SUPPORTED);
-    assert_int_equal(steer(&scene, MONGO_STEER_CONFIG), CORE_OK);
-    assert_false(group_service(scene.group)->set_is_new);
-    scene.group->state->feature_level = 3;
     assert_int_equal(steer(&scene, MONGO_STEER_COUNT), CORE_SPEC);
     assert_int_equal(steer(&scene, MONGO_STEER_NONE), CORE_OK);
 }
@@ -175,9 +167,6 @@ static bool restores(struct scene *scene, const char *fence) {
 TEST(test_a_restored_fence_is_remembered, ADOPTED) {
     struct scene scene = steered(state, MONGO_STEER_CONFIG);
     struct spec_mongo mongo = *spec_of(&scene);
-    scene.group->state->feature_level = 2;
-    assert_false(restores(&scene, ""));
-    scene.group->state->feature_level = 3;
     assert_false(restores(&scene, "another group's"));
     assert_true(restores(&scene, ""));
     assert_int_equal(apply_set(&scene, mongo), CORE_OK);

@@ -48,9 +48,6 @@ TEST(test_a_debt_follows_the_primary, ADOPTED) {
     struct group *group = *state;
     struct spec *spec = spec_with_own_zone();
     struct spec_zone *zone = &spec->services[0].zones[0];
-    group->state->feature_level = 3;
-    assert_int_not_equal(group_spec(group, spec), CORE_OK);
-    group_reach_level(group, 4);
     assert_int_equal(group_spec(group, spec), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     while (group_find_step(group, "dns")->attempts == 0) {

@@ -1,4 +1,4 @@
-/* Slow checks: which feature level takes them, how long a decision takes, and its TICK. */
+/* Slow checks: how long a decision takes, and its TICK. */
 #include "core_test.h"
 
 #include "core/pace.h"
@@ -48,19 +48,15 @@ TEST(test_the_slowest_check_that_vouches_counts, OPENED) {
     assert_int_equal(pace_window_ms(group->state, 0), 15000);
 }
 
-TEST(test_slow_checks_need_level_4, OPENED) {
+TEST(test_a_spec_may_have_slow_checks, OPENED) {
     static const struct {
         uint32_t interval_ms, timeout_ms;
         bool critical;
         enum service_mode mode;
-        enum core_error at_level_3;
     } rows[] = {
-        {5000, 4999, true, MODE_AUTO, CORE_OK},
-        {600000, 30000, false, MODE_AUTO, CORE_OK},
-        {600000, 30000, true, MODE_OBSERVE, CORE_OK},
-        {5001, 1000, true, MODE_ADVISE, CORE_NOT_SUPPORTED},
-        {30000, 30000, true, MODE_AUTO, CORE_NOT_SUPPORTED},
-        {2000, 2000, false, MODE_OBSERVE, CORE_NOT_SUPPORTED},
+        {5000, 4999, true, MODE_AUTO},       {600000, 30000, false, MODE_AUTO},
+        {600000, 30000, true, MODE_OBSERVE}, {5001, 1000, true, MODE_ADVISE},
+        {30000, 30000, true, MODE_AUTO},     {2000, 2000, false, MODE_OBSERVE},
     };
     struct group *group = *state;
     struct spec *spec = spec_example();
@@ -72,31 +68,20 @@ TEST(test_slow_checks_need_level_4, OPENED) {
         set_pace(check, rows[i].interval_ms, rows[i].timeout_ms);
         check->critical = rows[i].critical;
         service->mode = rows[i].mode;
-        group->state->feature_level = 3;
-        assert_int_equal(group_spec(group, spec), rows[i].at_level_3);
-        group->state->feature_level = 4;
         assert_int_equal(group_spec(group, spec), CORE_OK);
     }
     free(spec);
 }
 
-/* Returns how old DECIDE's TICK is, if something else asked for a TICK 6 s before the window's end.
- */
-static uint64_t tick_age_at_decision_ms(struct group *group, uint32_t feature_level) {
-    group->state->feature_level = group->supports = feature_level;
+/* Something else has asked for a TICK 6 s before the window's end. */
+TEST(test_a_decided_move_can_wait_for_a_hanging_member, ADOPTED) {
+    struct group *group = *state;
     assert_true(group_run(group, WITHOUT_EAST, east_down, 10, 1000, has_suspect));
     assert_true(group_run(group, WITHOUT_EAST, east_down, 24, 1000, NULL));
     assert_int_equal(group_tick(group), CORE_OK);
     assert_true(group_run(group, WITHOUT_EAST, east_down, 6, 1000, has_decided));
-    return group->now_ms - group->input.tick_proposed_ms;
-}
-
-TEST(test_a_decided_move_can_wait_for_a_hanging_member, ADOPTED) {
-    assert_true(tick_age_at_decision_ms(*state, 4) + QUICK_INTERVAL_MAX_MS < BEGIN_WITHIN_MS);
-}
-
-TEST(test_level_3_leaves_its_probes_time_after_a_tick, ADOPTED) {
-    assert_int_equal(tick_age_at_decision_ms(*state, 3), 6000);
+    uint64_t tick_age_ms = group->now_ms - group->input.tick_proposed_ms;
+    assert_true(tick_age_ms + QUICK_INTERVAL_MAX_MS < BEGIN_WITHIN_MS);
 }
 
 TEST(test_a_node_reports_when_the_window_ends, OPENED) {

@@ -38,9 +38,9 @@ TEST(test_tells_regions, ADOPTED) {
 TEST(test_raises_no_unknown_feature, ADOPTED) {
     struct group *group = *state;
     group_report(group, EVERYBODY, all_up);
-    group->state->feature_level = 0;
+    group->state->feature_level = FEATURE_LEVEL_FLOOR;
     assert_non_null(proposed(group, COMMAND_FEATURE));
-    group->reports[EU]->feature_level = 0;
+    group->reports[EU]->feature_level = FEATURE_LEVEL_FLOOR;
     assert_null(proposed(group, COMMAND_FEATURE));
     struct command *command = group_new(COMMAND_FEATURE);
     command->feature.level = FEATURE_LEVEL_NEWEST;
@@ -69,13 +69,10 @@ TEST(test_different_digests_halt, ADOPTED) {
 TEST(test_damage_is_recorded_and_halts_nothing, ADOPTED) {
     struct group *group = *state;
     assert_int_equal(group_do(group, group_new(COMMAND_DAMAGE)), CORE_NO_NODE);
-    for (uint32_t level = 3; level <= 4; level++) {
-        struct command *command = group_new(COMMAND_DAMAGE);
-        command->halt.node_id = group->state->nodes[EU].id;
-        group->state->feature_level = level;
-        assert_int_equal(group_do(group, command), level == 4 ? CORE_OK : CORE_NOT_SUPPORTED);
-        assert_int_equal(group_saw(group, EVENT_DAMAGED), level == 4);
-    }
+    struct command *command = group_new(COMMAND_DAMAGE);
+    command->halt.node_id = group->state->nodes[EU].id;
+    assert_int_equal(group_do(group, command), CORE_OK);
+    assert_true(group_saw(group, EVENT_DAMAGED));
     assert_false(group->state->halted);
 }
 
@@ -167,10 +164,6 @@ TEST(test_unsound_plans, ADOPTED) {
     plan.steps[3].needs = 5;
     assert_false(SOUND(EXECUTION_FAILOVER)); /* records before all is settled */
     plan.steps[3].needs = 7;
-    s->feature_level = 3;
-    plan.steps[2].needs = 1;
-    assert_false(SOUND(EXECUTION_FAILOVER)); /* below level 4: a switch before all is settled */
-    plan.steps[2].needs = 3;
     plan.steps[3].needs = 3;
     assert_false(SOUND(EXECUTION_FAILOVER)); /* traffic before the switch */
     plan.steps[3].needs = 7;

@@ -110,7 +110,7 @@ static void any_fact(struct world *w, struct command *c) {
         c->note.to = near32(w, NONE_INDEX);
         break;
     case COMMAND_FEATURE:
-        c->feature.level = (uint32_t)below(w, 4);
+        c->feature.level = FEATURE_LEVEL_NEWEST + 1 - (uint32_t)below(w, 4);
         break;
     case COMMAND_PEAK:
         c->peak = (struct command_peak){.service = near32(w, 0),

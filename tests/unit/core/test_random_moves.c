@@ -88,7 +88,7 @@ static void assert_comes_to_rest(struct group *group) {
     }
     /* The rule may still undo a move that isn't needed any more, but only once. */
     if (play_lead(group, 5 * CONFIRM_S)) {
-        assert_true(group_execution(group)->is_ruled && group_execution(group)->turn == TURN_UNDO);
+        assert_true(group_execution(group)->turn == TURN_UNDO);
         assert_false(play_lead(group, 5 * CONFIRM_S));
     }
     play_on(group);
@@ -155,7 +155,8 @@ int main(void) {
     random_state = seed_text != NULL ? strtoull(seed_text, NULL, 10) : 20261226;
     printf("CORE_SEED=%llu\n", (unsigned long long)random_state);
     int status = EXIT_SUCCESS;
-    for (uint32_t level = 4; level <= FEATURE_LEVEL_NEWEST && status == EXIT_SUCCESS; level++) {
+    for (uint32_t level = FEATURE_LEVEL_FLOOR;
+         level <= FEATURE_LEVEL_NEWEST && status == EXIT_SUCCESS; level++) {
         printf("feature level %u\n", level);
         memset(turns_seen, 0, sizeof turns_seen);
         group_use_level(level);

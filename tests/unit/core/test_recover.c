@@ -231,16 +231,14 @@ static void remove_last_node(struct group *group) {
     assert_int_equal(group_do(group, command), CORE_OK);
 }
 
-TEST(test_removed_nodes_are_remembered_from_their_level_until_a_recovery, PLAY) {
+TEST(test_removed_nodes_are_remembered_until_a_recovery, PLAY) {
     struct group *group = play_open(0);
     struct state *now = group->state;
     uint64_t second = now->nodes[1].id, third = now->nodes[2].id;
-    now->feature_level = feature_first_level(FEATURE_REMOVED_NODES) - 1;
     remove_last_node(group);
-    now->feature_level++;
     remove_last_node(group);
-    assert_true(state_has_removed(now, second));
-    assert_false(state_has_removed(now, third) || state_has_removed(now, now->nodes[0].id));
+    assert_true(state_has_removed(now, second) && state_has_removed(now, third));
+    assert_false(state_has_removed(now, now->nodes[0].id));
     recover(group);
     assert_false(state_has_removed(now, second));
 }

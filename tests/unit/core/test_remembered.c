@@ -123,18 +123,15 @@ TEST(test_an_adoption_forgets_all_regions, PLAY) {
 
 /* The run's program may make the west writable after the adoption, and the run may never end. */
 TEST(test_an_adoption_remembers_the_region_of_an_open_run, PLAY) {
-    for (uint32_t level = 5; level <= 6; level++) {
-        group_use_level(level);
-        struct group *group = play_open(WITH_RUNBOOK);
-        play_order(group, EXECUTION_SWITCHOVER, WEST);
-        play_assert_arrives(group, WEST);
-        play_order(group, EXECUTION_ADOPT, EAST);
-        const struct run *run = group_start_run(group, "prepare");
-        assert_string_equal(run->to, "us-west-2");
-        play_on(group);
-        assert_int_equal(group_service(group)->active, EAST);
-        assert_int_equal(stray(group), level == 6 ? WEST : NONE_INDEX);
-    }
+    struct group *group = play_open(WITH_RUNBOOK);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_assert_arrives(group, WEST);
+    play_order(group, EXECUTION_ADOPT, EAST);
+    const struct run *run = group_start_run(group, "prepare");
+    assert_string_equal(run->to, "us-west-2");
+    play_on(group);
+    assert_int_equal(group_service(group)->active, EAST);
+    assert_int_equal(stray(group), WEST);
 }
 
 /* The runbook would make the only writable store read-only. */
@@ -265,16 +262,6 @@ TEST(test_a_stopped_program_outlasts_runs_that_start_nothing, PLAY) {
     assert_int_equal(play_run_step(group, run, RUN_STEP_FAILED), CORE_OK); /* it finds no node */
     play_on(group);
     assert_true(awaits(group, group_start_run(group, "prepare"), NULL));
-}
-
-TEST(test_below_level_4_nothing_is_remembered, PLAY) {
-    struct group *group = play_open(WITH_RUNBOOK);
-    group->state->feature_level = group->supports = 3;
-    const struct run *run = begin_move(group, EXECUTION_FAILOVER, WEST);
-    play_program(group, run, RUN_STEP_LAPSED);
-    play_on(group);
-    assert_int_equal(group_service(group)->writable, 0);
-    assert_int_equal(group_service(group)->program.run, 0);
 }
 
 /* --- pauses --- */

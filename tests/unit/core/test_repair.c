@@ -151,7 +151,6 @@ TEST(test_apply_checks_the_state, setup, teardown_group) {
     struct group *group = *state;
     struct spec_service *spec = &group->state->spec.services[0];
     struct service *service = group_service(group);
-    REFUSED_WITH(CORE_NOT_SUPPORTED, group->state->feature_level, 2);
     REFUSED_WITH(CORE_GATE, spec->policy.foreign_change, FOREIGN_PAGE);
     REFUSED_WITH(CORE_GATE, spec->mode, MODE_ADVISE);
     REFUSED_WITH(CORE_GATE, group->state->halted, true);
@@ -164,16 +163,6 @@ TEST(test_apply_checks_the_state, setup, teardown_group) {
     assert_int_equal(group_opinion(group, 0, EAST, OPINION_DOWN), CORE_OK);
     assert_int_equal(group_opinion(group, 1, EAST, OPINION_DOWN), CORE_OK);
     assert_int_equal(repair(group), CORE_GATE);
-}
-
-TEST(test_the_key_waits_for_level_3, setup, teardown_group) {
-    struct group *group = *state;
-    struct spec *spec = spec_example();
-    group->state->feature_level = 2;
-    assert_int_equal(group_spec(group, spec), CORE_OK);
-    spec->services[0].policy.foreign_change = FOREIGN_REPAIR;
-    assert_int_equal(group_spec(group, spec), CORE_NOT_SUPPORTED);
-    free(spec);
 }
 
 TEST(test_overrides_forbid_it, setup, teardown_group) {
@@ -253,28 +242,6 @@ TEST(test_it_gives_way_to_a_person, setup, teardown_group) {
     assert_int_equal(
         group_move(group, "us-west-2", EXECUTION_FAILOVER, GATE_BIT(GATE_TARGET_HEALTHY)), CORE_OK);
     assert_failover_passes_the_debt(group);
-}
-
-static bool switch_waits_for_debts(const struct group *group) {
-    struct plan plan;
-    assert_int_equal(policy_plan(group->state, 0, EXECUTION_FAILOVER, WEST, 0, NULL, &plan),
-                     CORE_OK);
-    assert_int_equal(plan.steps[0].kind, STEP_SETTLE);
-    assert_int_equal(plan.steps[1].kind, STEP_SWITCH);
-    return plan.steps[1].needs != 0;
-}
-
-TEST(test_other_debts_hold_a_failover_below_level_4, setup, teardown_group) {
-    struct group *group = *state;
-    struct service *service = group_service(group);
-    service->repairs.epoch = 7;
-    service->debt_count = 1;
-    service->debts[0].epoch = 8;
-    assert_false(switch_waits_for_debts(group));
-    group->state->feature_level = 3;
-    assert_true(switch_waits_for_debts(group));
-    service->debts[0].epoch = 7;
-    assert_false(switch_waits_for_debts(group));
 }
 
 TEST(test_it_continues_the_raise, setup_scaled, teardown_group) {

@@ -9,7 +9,6 @@
 static struct gate_reading gates[GATE_COUNT];
 
 static void lose_history(struct group *group) {
-    group->state->feature_level = 2;
     group_report(group, EVERYBODY, all_up);
     group->input.fence_epochs[0] = NEWEST;
 }
@@ -43,12 +42,9 @@ static enum core_error adopt_as(struct group *group, enum execution_kind kind, u
 
 TEST(test_an_adoption_goes_on_above, ADOPTED) {
     struct group *group = *state;
-    group->state->feature_level = 1;
-    assert_int_equal(adopt_as(group, EXECUTION_ADOPT, NEWEST + 1), CORE_CHANGED);
-    group->state->feature_level = 2;
     assert_int_equal(adopt_as(group, EXECUTION_SWITCHOVER, NEWEST + 1), CORE_CHANGED);
     assert_int_equal(adopt_as(group, EXECUTION_ADOPT, 1), CORE_CHANGED);
-    assert_int_equal(adopt_as(group, EXECUTION_ADOPT, 2 + ADOPT_EPOCHS_MAX), CORE_CHANGED);
+    assert_int_equal(adopt_as(group, EXECUTION_ADOPT, JUMP_MAX + 1), CORE_CHANGED);
     assert_int_equal(adopt_as(group, EXECUTION_ADOPT, NEWEST + 1), CORE_OK);
     struct command *intent = group_next_step(group, 0);
     (void)TEXT_COPY(intent->step.fence, "prod/nocturnal/5.7/1");
@@ -66,18 +62,10 @@ static enum core_error meet(struct group *group, const char *fence) {
     return group_step(group, COMMAND_OUTCOME, &refused);
 }
 
-TEST(test_only_a_later_incarnation_stops_automation, ADOPTED) {
+TEST(test_only_a_later_incarnation_takes_the_service, ADOPTED) {
     struct group *group = *state;
-    group->state->feature_level = 2;
     assert_int_equal(meet(group, "prod/nocturnal/5.7/1"), CORE_OK);
-    assert_false(group->state->halted);
+    assert_true(group_service(group)->adopted);
     assert_int_equal(meet(group, "prod/nocturnal/6.1/0"), CORE_OK);
-    assert_true(group->state->halted);
-}
-
-TEST(test_the_first_level_stops_for_both, ADOPTED) {
-    struct group *group = *state;
-    group->state->feature_level = 1;
-    assert_int_equal(meet(group, "prod/nocturnal/5.7/1"), CORE_OK);
-    assert_true(group->state->halted);
+    assert_false(group_service(group)->adopted || group->state->halted);
 }

@@ -8,30 +8,24 @@ static enum core_error commit(struct group *group, uint32_t service, uint64_t sp
     return group_do(group, command);
 }
 
-TEST(test_a_roster_needs_its_level_and_its_spec, ADOPTED) {
+TEST(test_a_roster_needs_its_spec, ADOPTED) {
     struct group *group = *state;
     group_add_set(group);
     uint64_t spec_index = group->state->spec_index;
     assert_int_equal(commit(group, group->state->spec.service_count, spec_index), CORE_NO_SERVICE);
     assert_int_equal(commit(group, 0, spec_index - 1), CORE_CHANGED);
-    group->state->feature_level = 2;
-    assert_int_equal(commit(group, 0, spec_index), CORE_NOT_SUPPORTED);
     assert_string_equal(group_service(group)->roster.hosts[0], "");
-    group->state->feature_level = 3;
     assert_int_equal(commit(group, 0, spec_index), CORE_OK);
     assert_string_equal(group_service(group)->roster.hosts[1], "west:27017");
 }
 
-TEST(test_horizons_and_regions_need_level_4, ADOPTED) {
+TEST(test_a_roster_has_the_regions_of_its_members, ADOPTED) {
     struct group *group = *state;
     group_add_set(group);
-    for (uint32_t level = 3; level <= 4; level++) {
-        struct command *command = group_new(COMMAND_ROSTER);
-        command->roster = (struct command_roster){
-            0, group->state->spec_index, {.hosts = {"east:27017"}, .members = {{.tag = "east"}}}};
-        group->state->feature_level = level;
-        assert_int_equal(group_do(group, command), level == 4 ? CORE_OK : CORE_NOT_SUPPORTED);
-    }
+    struct command *command = group_new(COMMAND_ROSTER);
+    command->roster = (struct command_roster){
+        0, group->state->spec_index, {.hosts = {"east:27017"}, .members = {{.tag = "east"}}}};
+    assert_int_equal(group_do(group, command), CORE_OK);
     assert_string_equal(group_service(group)->roster.members[0].tag, "east");
 }
 

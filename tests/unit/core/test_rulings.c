@@ -1,4 +1,4 @@
-/* What apply does with RULING and TURN from feature level 5 on. The tests propose these entries
+/* What apply does with RULING and TURN. The tests propose these entries
  * themselves, as a leader with a wrong rule might. */
 #include "core/capacity.h"
 #include "core/debts.h"
@@ -35,7 +35,7 @@ static void assert_turned(const struct group *group, enum execution_turn turn, u
     assert_int_equal(execution->turn, turn);
     assert_int_equal(execution->to, to);
     assert_int_equal(execution->phase, EXECUTION_RUNNING);
-    assert_true(execution->automatic && execution->is_ruled);
+    assert_true(execution->automatic);
 }
 
 /* --- RULING --- */
@@ -55,8 +55,6 @@ TEST(test_a_ruling_must_fit_the_state, PLAY) {
     REFUSED_WITH(CORE_NO_REGION, ruling.to = 3);
     REFUSED_WITH(CORE_NO_REGION, ruling.users = 3);
     REFUSED_WITH(CORE_NO_REGION, ruling.chosen = BIT(3));
-    group->state->feature_level = 4;
-    REFUSED_WITH(CORE_NOT_SUPPORTED, service = 0);
     assert_int_equal(move_allowance(group_service(group)), ALLOW_ALL);
 }
 
@@ -159,7 +157,10 @@ TEST(test_a_turn_must_fit_the_state, PLAY) {
     TURN_REFUSED_WITH(CORE_NO_SERVICE, service = 1);
     TURN_REFUSED_WITH(CORE_CHANGED, spec_index++);
     TURN_REFUSED_WITH(CORE_CHANGED, epoch--);
+    TURN_REFUSED_WITH(CORE_CHANGED, epoch++);
     TURN_REFUSED_WITH(CORE_NO_REGION, to = REGION_MAX);
+    TURN_REFUSED_WITH(CORE_GATE, gates[GATE_TARGET_READY].result = GATE_SKIPPED);
+    TURN_REFUSED_WITH(CORE_GATE, mongo.dead = 1);
     TURN_REFUSED_WITH(CORE_PLAN, plan.count--);
     TURN_REFUSED_WITH(CORE_GATE, gates[GATE_REPLICATION_LAG].result = GATE_FAIL);
 }
@@ -545,57 +546,17 @@ TEST(test_an_undo_after_a_sent_change_leads_to_a_down_region_only_from_a_dead_on
     assert_int_equal(move_hold_of(group->state, 0, STEP_DNS), HOLD_NONE);
 }
 
-/* --- other levels and specs --- */
+/* --- causes and notes --- */
 
-TEST(test_a_move_of_level_4_keeps_its_rules_when_the_level_rises, PLAY) {
-    struct group *group = play_open(0);
-    group->state->feature_level = 4;
-    play_order(group, EXECUTION_SWITCHOVER, WEST);
-    play_until(group, STEP_SWITCH);
-    group_reach_level(group, 5);
-    allow(group, ALLOW_PREPARING);
-    assert_true(move_may_take_step(group->state, 0, STEP_SWITCH));
-    assert_int_equal(play_turn(group, EAST), CORE_NO_REGION);
-    play_kill(group, WEST);
-    assert_int_equal(last_move(group)->ending, ENDING_ENDED); /* by a TICK */
-    play_revive(group, WEST);
-    play_order(group, EXECUTION_SWITCHOVER, WEST);
-    assert_true(group_execution(group)->is_ruled);
-}
-
-TEST(test_a_move_of_level_4_is_undone_after_the_level_has_risen, PLAY) {
-    struct group *group = play_open(WITH_RUNBOOK);
-    group->state->feature_level = 4;
-    play_order(group, EXECUTION_SWITCHOVER, WEST);
-    (void)play_begin_run(group);
-    group_reach_level(group, 5);
-    play_kill(group, WEST);
-    play_assert_turns(group, TURN_UNDO, EAST);
-    play_assert_arrives(group, EAST);
-}
-
-TEST(test_a_move_of_level_4_gives_way_after_the_level_has_risen, PLAY) {
-    struct group *group = play_open(0);
-    group->state->feature_level = 4;
-    play_order(group, EXECUTION_SWITCHOVER, WEST);
-    play_until(group, STEP_DNS);
-    group_reach_level(group, 5);
-    play_failover(group);
-    assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
-    play_assert_arrives(group, EAST);
-}
-
-TEST(test_too_few_copies_is_a_cause_only_from_level_5_on, PLAY) {
+TEST(test_a_wait_for_copies_may_end_with_too_few, PLAY) {
     struct group *group = play_open(WITH_COPIES);
     play_order(group, EXECUTION_FAILOVER, WEST);
     assert_int_equal(play_start(group, STEP_CAPACITY), CORE_OK);
     const struct command_step outcome = {.step = play_place_of(group, STEP_CAPACITY),
                                          .outcome = STEP_DONE,
                                          .cause = STEP_CAUSE_TOO_FEW};
-    group->state->feature_level = 4;
-    assert_int_equal(group_step(group, COMMAND_OUTCOME, &outcome), CORE_NOT_SUPPORTED);
-    group->state->feature_level = 5;
     assert_int_equal(group_step(group, COMMAND_OUTCOME, &outcome), CORE_OK);
+    assert_int_equal(play_step(group, STEP_CAPACITY)->cause, STEP_CAUSE_TOO_FEW);
 }
 
 TEST(test_the_notes_follow_their_regions_into_a_new_spec, PLAY) {

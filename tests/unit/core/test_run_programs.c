@@ -1,4 +1,4 @@
-/* Runs from feature level 3 on: their room, the nodes of their programs, inputs and approvers. */
+/* Runs: their room, the nodes of their programs, inputs and approvers. */
 #include <stdio.h>
 
 #include "apply/apply.h"
@@ -24,7 +24,6 @@ static int setup_restore(void **state) {
         (const char *const[]){"us-east-1", "us-west-2", "eu-west-1", "us-east-1", NULL});
     free(spec);
     group_adopt_all(&group);
-    assert_true(group.state->feature_level >= 3);
     *state = &group;
     return 0;
 }
@@ -106,11 +105,6 @@ TEST(test_waiting_runs_leave_room, RESTORE_TEST) {
     struct group *group = *state;
     fill(group, RUN_KEPT_MAX, true);
     assert_int_equal(run_refusal(group->state, 0, 0, true), CORE_OK);
-    group->state->feature_level = 2;
-    assert_int_equal(start_with(group, NULL, NULL), CORE_LIMIT);
-    group->state->runs[1].phase = RUN_DONE;
-    assert_int_equal(run_find_place(group->state, runbook_of(group), false), 1);
-    group->state->feature_level = 3;
     assert_ptr_equal(start(group), &group->state->runs[RUN_KEPT_MAX]);
 }
 
@@ -221,31 +215,6 @@ TEST(test_only_what_never_began_starts_again, RESTORE_TEST) {
     group->state->nodes_index = nodes_index;
     assert_int_equal(tell(group, run, begun), CORE_OK);
     assert_int_equal(give(group, run, 1, 7), CORE_PHASE);
-}
-
-TEST(test_level_2_keeps_its_rules, RESTORE_TEST) {
-    struct group *group = *state;
-    group->state->feature_level = 2;
-    const struct run *run = start(group);
-    assert_int_equal(give(group, run, 1, 5), CORE_OK);
-    assert_int_equal(run->steps[FETCH].start_index, 0);
-    assert_int_equal(give(group, run, 1, 6), CORE_PHASE);
-    group->state->nodes[N1].expired = true;
-    assert_int_equal(choose(group, run, CHOICE_RETRY, 1), CORE_PHASE);
-    struct spec *spec = &group->state->spec;
-    assert_null(spec_beyond_level(spec, 2));
-    runbook_of(group)->steps[ASK].by = APPROVER_ANOTHER;
-    assert_non_null(spec_beyond_level(spec, 2));
-    runbook_of(group)->steps[ASK].by = APPROVER_ANYBODY;
-    (void)TEXT_COPY(runbook_of(group)->steps[FETCH].on, "n1");
-    assert_non_null(spec_beyond_level(spec, 2));
-    runbook_of(group)->steps[FETCH].on[0] = '\0';
-    runbook_of(group)->input_count = 1;
-    assert_non_null(spec_beyond_level(spec, 2));
-    assert_null(spec_beyond_level(spec, 3));
-    runbook_of(group)->steps[FETCH].outage = RUN_OUTAGE_ACCEPT;
-    assert_non_null(spec_beyond_level(spec, 3));
-    assert_null(spec_beyond_level(spec, 4));
 }
 
 TEST(test_a_silent_node_is_declared_dead, RESTORE_TEST) {

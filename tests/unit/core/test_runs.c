@@ -230,10 +230,6 @@ TEST(test_what_is_refused, RUNS) {
     assert_int_equal(tell(group, RUN_STEP_DONE), CORE_NO_RUN);
     group_service(group)->released = true;
     assert_int_equal(start(group), CORE_NOT_ADOPTED);
-    group_service(group)->released = false;
-    group->state->feature_level = 1;
-    assert_int_equal(start(group), CORE_NOT_SUPPORTED);
-    assert_non_null(spec_beyond_level(&group->state->spec, 1));
 }
 
 TEST(test_a_released_service_is_left_alone, RUNS) {
@@ -381,7 +377,6 @@ TEST(test_a_move_by_the_latch_ends_its_step, DRILL) {
     assert_int_equal(begin_move(group, "us-west-2", EXECUTION_SWITCHOVER), CORE_OK);
     struct execution *execution = &service->execution;
     service->armed = true;
-    group->state->feature_level = 3;
     assert_int_equal(tell(group, RUN_STEP_DONE), CORE_PHASE);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK); /* it begins */
     for (uint32_t i = 0; i < execution->step_count; i++) {
@@ -394,9 +389,6 @@ TEST(test_a_move_by_the_latch_ends_its_step, DRILL) {
     execution->epoch++;
     assert_false(run_move_is_latched(group->state, run));
     execution->epoch--;
-    group->state->feature_level = 2;
-    assert_int_equal(tell(group, RUN_STEP_DONE), CORE_PHASE);
-    group->state->feature_level = 3;
     run->phase = RUN_ASKS;
     assert_int_equal(tell(group, RUN_STEP_DONE), CORE_PHASE);
     run->phase = RUN_OPEN;

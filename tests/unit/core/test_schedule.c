@@ -229,8 +229,6 @@ TEST(test_what_is_refused, SCHEDULES) {
     command = group_new(COMMAND_SLOT);
     (void)TEXT_COPY(command->slot.service, "nocturnal");
     assert_int_equal(group_do(group, command), CORE_CHANGED); /* another spec */
-    group->state->feature_level = 1;
-    assert_int_equal(tell_slot(group, slot_ms + 3 * HOUR_MS, SLOT_BEGUN), CORE_NOT_SUPPORTED);
 }
 
 static enum core_error start_cleanup(struct group *group, uint64_t until_ms) {
@@ -300,7 +298,6 @@ TEST(test_clocks_that_were_ahead, SCHEDULES) {
 /* By less than a day: the schedule doesn't wait until the clocks have caught up. */
 TEST(test_clocks_that_go_back_stop_nothing, SCHEDULES) {
     struct group *group = *state;
-    group->state->feature_level = 3;
     group_pass(group, 3 * HOUR_MS);
     group_pass(group, HOUR_MS);
     end(group, open_run(group, "backup"), RUN_STEP_DONE);
@@ -315,7 +312,6 @@ TEST(test_clocks_that_go_back_stop_nothing, SCHEDULES) {
 TEST(test_clocks_that_jump_double_nothing, SCHEDULES) {
     static const uint64_t jumps_ms[] = {MINUTE_MS, 50 * MINUTE_MS, 5 * HOUR_MS, 400 * DAY_MS};
     struct group *group = *state;
-    group->state->feature_level = 3;
     group_pass(group, 0);
     group_pass(group, 40 * MINUTE_MS);
     uint64_t slot_ms = record_of(group, 0)->begun_ms;
@@ -337,7 +333,6 @@ TEST(test_clocks_that_jump_double_nothing, SCHEDULES) {
 TEST(test_a_missed_time_is_kept_until_the_next_run, SCHEDULES) {
     struct group *group = *state;
     const struct runbook_record *record = record_of(group, 1);
-    group->state->feature_level = 3;
     group_pass(group, 0);
     group_pass(group, 2 * HOUR_MS);
     assert_int_equal(record->missed, 2);
@@ -410,14 +405,10 @@ TEST(test_rules_of_runbooks, SCHEDULES) {
 /* Route 53's API is dead, so the failover stays open behind its switch. */
 TEST(test_records_that_wait_hold_no_backup, SCHEDULES) {
     struct group *group = *state;
-    group->state->feature_level = 3;
     group_pass(group, 0);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(run_refusal(group->state, 0, 0, true), CORE_IN_PROGRESS);
     assert_int_equal(group_do(group, group_next_step(group, 0)), CORE_OK); /* switch */
-    group->state->feature_level = 2;
-    assert_int_equal(run_refusal(group->state, 0, 0, true), CORE_IN_PROGRESS);
-    group->state->feature_level = 3;
     struct spec_runbook *drill = &group->state->spec.services[0].runbooks[1];
     drill->steps[0] = (struct spec_run_step){.kind = RUN_SWITCHOVER, .text = "us-east-1"};
     drill->steps[drill->step_count++] = (struct spec_run_step){.kind = RUN_WAIT, .for_ms = 1000};
@@ -426,16 +417,4 @@ TEST(test_records_that_wait_hold_no_backup, SCHEDULES) {
     end(group, open_run(group, "backup"), RUN_STEP_DONE);
     assert_int_equal(record_of(group, 0)->good, 1);
     assert_true(execution_is_moving(group_execution(group)));
-}
-
-/* At feature level 2, a schedule starts anew only if the clocks went back by more than a day. */
-TEST(test_when_a_schedule_counts_at_level_2, ADOPTED) {
-    struct group *group = *state;
-    const struct runbook_record fresh = {0};
-    const struct runbook_record followed = {.slot_ms = 10 * DAY_MS};
-    group->state->feature_level = 2;
-    assert_false(schedule_counts(group->state, &fresh, 10 * DAY_MS));
-    assert_true(schedule_counts(group->state, &followed, 11 * DAY_MS));
-    assert_true(schedule_counts(group->state, &followed, 9 * DAY_MS));
-    assert_false(schedule_counts(group->state, &followed, 9 * DAY_MS - 1));
 }

@@ -272,35 +272,7 @@ TEST(test_live_services_keep_their_place, ADOPTED) {
     free(spec);
 }
 
-TEST(test_headers_need_their_level, ADOPTED) {
-    struct group *group = *state;
-    struct spec *spec = spec_example();
-    (void)TEXT_COPY(spec->services[0].checks[0].headers, "X-Probe: noctua\n");
-    group->state->feature_level = 1;
-    assert_string_equal(spec_beyond_level(spec, 1), "`headers` of a check");
-    assert_int_equal(group_spec(group, spec), CORE_NOT_SUPPORTED);
-    group->state->feature_level = 2;
-    assert_null(spec_beyond_level(spec, 2));
-    assert_int_equal(group_spec(group, spec), CORE_OK);
-    struct spec_capacity *capacity = spec_add_capacity(spec, "app");
-    assert_null(spec_beyond_level(spec, 2));
-    (void)TEXT_COPY(capacity->settings, "cluster eks/a\ndeployment b\nrole arn:c\n");
-    assert_string_equal(spec_beyond_level(spec, 2), "`role` of `kubernetes`");
-    assert_null(spec_beyond_level(spec, 3));
-    capacity->kind = KIND_ECS;
-    assert_null(spec_beyond_level(spec, 2));
-    free(spec);
-}
-
-TEST(test_json_needs_its_level, ADOPTED) {
-    struct group *group = *state;
-    struct spec *spec = &group->state->spec;
-    (void)TEXT_COPY(spec->services[0].checks[0].json, "status\tUP\n");
-    assert_string_equal(spec_beyond_level(spec, 3), "`json` of a check");
-    assert_null(spec_beyond_level(spec, 4));
-}
-
-TEST(test_sources_need_their_level_and_another_check, ADOPTED) {
+TEST(test_a_source_needs_another_check, ADOPTED) {
     struct group *group = *state;
     struct spec *spec = spec_example();
     struct spec_service *service = &spec->services[0];
@@ -310,14 +282,7 @@ TEST(test_sources_need_their_level_and_another_check, ADOPTED) {
     (void)TEXT_COPY(source->name, "source");
     assert_int_equal(spec_find_check(service, "source"), place);
     assert_int_equal(spec_find_check(service, "none"), NONE_INDEX);
-    source->type = CHECK_CLOUDWATCH;
-    assert_string_equal(spec_beyond_level(spec, 2), "`cloudwatch` of a check");
-    source->type = CHECK_HTTP;
     (void)TEXT_COPY(source->source.query, "up");
-    assert_string_equal(spec_beyond_level(spec, 2), "`prometheus` of a check");
-    group->state->feature_level = 2;
-    assert_int_equal(group_spec(group, spec), CORE_NOT_SUPPORTED);
-    group->state->feature_level = 3;
     assert_int_equal(group_spec(group, spec), CORE_OK);
     service->checks[0].critical = false;
     assert_int_not_equal(group_spec(group, spec), CORE_OK);

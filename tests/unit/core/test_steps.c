@@ -504,15 +504,6 @@ TEST(test_later_incarnation_takes_the_service, ADOPTED) {
     assert_int_equal(group_service(group)->successor, 6);
 }
 
-TEST(test_later_incarnation_stops_automation_at_level_4, ADOPTED) {
-    struct group *group = *state;
-    uint32_t dns = attempt_dns(group);
-    group->state->feature_level = 4;
-    assert_int_equal(outcome(group, dns, STEP_UNKNOWN, "prod/nocturnal/6.1/0"), CORE_OK);
-    assert_true(group->state->halted && group_service(group)->adopted);
-    assert_true(group_saw(group, EVENT_HALT));
-}
-
 TEST(test_refused_settle_is_no_end, ADOPTED) {
     struct group *group = *state;
     (void)attempt_dns(group);

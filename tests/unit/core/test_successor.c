@@ -31,9 +31,6 @@ TEST(test_only_news_about_a_newer_group_counts, PLAY) {
     struct group *group = play_open(0);
     assert_int_equal(supersede(group, group->state->incarnation, 9), CORE_CHANGED);
     assert_int_equal(supersede(group, JUMP_MAX + 1, 9), CORE_CHANGED);
-    group->state->feature_level = 4;
-    assert_int_equal(supersede(group, NEWER, 9), CORE_NOT_SUPPORTED);
-    group->state->feature_level = FEATURE_LEVEL_NEWEST;
     assert_int_equal(supersede(group, NEWER, JUMP_MAX + 1), CORE_OK);
     assert_in_range(group_service(group)->epoch, RECOVER_EPOCHS, INT32_MAX);
     assert_int_equal(supersede(group, NEWER, 9), CORE_CHANGED);
@@ -57,30 +54,6 @@ TEST(test_taking_back_outranks_the_successor_and_waits_for_its_lease, PLAY) {
     assert_int_equal(lease_region(group->state, 0), EAST);
     assert_false(service_is_given_up(group_service(group)));
     assert_int_equal(supersede(group, NEWER, ITS_EPOCH), CORE_CHANGED);
-}
-
-TEST(test_an_older_level_takes_back_with_a_large_epoch, PLAY) {
-    struct group *group = play_open(0);
-    group->state->feature_level = feature_first_level(FEATURE_SMALL_EPOCHS) - 1;
-    take_back(group);
-    assert_in_range(group_service(group)->epoch, group->wall_ms, group->wall_ms + RECOVER_EPOCHS);
-    assert_int_equal(service_incarnation(group->state, 0), group_service(group)->epoch);
-}
-
-TEST(test_the_level_waits_for_fences_only_where_it_would_give_a_service_up, PLAY) {
-    struct group *group = play_open(0);
-    uint32_t last_harmless = feature_first_level(FEATURE_SUCCESSORS) - 1;
-    group->state->feature_level = last_harmless - 1;
-    group->input.unread_fenced = 1;
-    (void)play_lead(group, 3);
-    assert_int_equal(group->state->feature_level, last_harmless);
-    group->input.unread_fenced = 0;
-    group->input.newer_fenced = 1;
-    (void)play_lead(group, 3);
-    assert_int_equal(group->state->feature_level, last_harmless);
-    group->input.newer_fenced = 0;
-    (void)play_lead(group, 3);
-    assert_int_equal(group->state->feature_level, FEATURE_LEVEL_NEWEST);
 }
 
 TEST(test_a_recovery_outranks_what_was_taken_back, PLAY) {

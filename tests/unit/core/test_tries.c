@@ -142,7 +142,7 @@ TEST(test_the_measured_time_counts_only_for_a_similar_start, PLAY) {
 
 /* --- when a try may begin --- */
 
-TEST(test_a_try_needs_level_6_and_a_size_to_return_to, PLAY) {
+TEST(test_a_try_needs_a_size_to_return_to, PLAY) {
     struct group *group = open_cold();
     struct plan plan;
     assert_int_equal(group_move(group, "us-east-1", EXECUTION_TRY, 0), CORE_NO_REGION);
@@ -151,9 +151,6 @@ TEST(test_a_try_needs_level_6_and_a_size_to_return_to, PLAY) {
     worker->tried = TRIED_NEVER;
     assert_int_equal(policy_plan(group->state, 0, EXECUTION_TRY, WEST, 0, NULL, &plan), CORE_OK);
     assert_int_equal(plan.count, 2);
-    group->state->feature_level = 5;
-    assert_int_equal(try_west(group), CORE_NOT_SUPPORTED);
-    assert_int_equal(group_do(group, group_new(COMMAND_LOWER)), CORE_NOT_SUPPORTED);
 }
 
 static void assert_refused(struct group *group, const char *why) {

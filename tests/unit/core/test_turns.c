@@ -1,18 +1,22 @@
-/* A move whose destination is dead: Noctua ends it, undoes it, or redirects it. */
-#include "core/errors.h"
+/* A move whose destination is dead: the leader ends it, undoes it, or redirects it. These tests
+ * play the rule and apply together. test_rule.c and test_rulings.c test each by itself. */
 #include "mongo_test.h"
+#include "plan_rules.h"
 #include "play.h"
-#include "core/level4_moves.h"
 
-static enum move_way_out way_out(const struct group *group) {
-    return level4_way_out_of(group->state, 0);
-}
-
-static void assert_ended_with_the_lease_at_home(struct group *group) {
+static void assert_ends_with_the_lease_at_home(struct group *group) {
+    for (uint32_t s = 0; s < 5 * CONFIRM_S && execution_is_open(group_execution(group)); s++) {
+        assert_false(play_lead(group, 1));
+    }
     assert_int_equal(group_execution(group)->result, RESULT_CANCELLED);
     assert_false(group_service(group)->half_moved);
     assert_int_equal(lease_region(group->state, 0), EAST);
     assert_int_equal(service_last_move_ms(group->state, 0), 0);
+    assert_int_equal(service_recent_moves(group->state, 0), 0);
+}
+
+static uint32_t ready_within_s(const struct group *group) {
+    return group->state->spec.services[0].capacity[0].ready_within_ms / 1000;
 }
 
 /* --- ending --- */
@@ -23,20 +27,15 @@ TEST(test_a_switchover_ends_when_its_destination_is_dead, PLAY) {
     play_until(group, STEP_SWITCH);
     assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK); /* no gate holds it */
     play_vote(group, WEST, OPINION_DOWN);
-    play_wait(group, CONFIRM_S - 1);
-    assert_true(execution_is_open(group_execution(group)));
-    play_wait(group, 1);
-    assert_ended_with_the_lease_at_home(group);
-    assert_int_equal(service_recent_moves(group->state, 0), 0);
+    assert_ends_with_the_lease_at_home(group);
 }
 
-TEST(test_a_switchover_ends_between_dead_regions_so_that_a_failover_follows, PLAY) {
+TEST(test_a_failover_replaces_a_switchover_between_dead_regions, PLAY) {
     struct group *group = play_open(WITH_MORE_REGIONS);
     play_order(group, EXECUTION_SWITCHOVER, WEST); /* no step has started */
     play_vote(group, EAST, OPINION_DOWN);
     play_kill(group, WEST);
-    assert_ended_with_the_lease_at_home(group);
-    assert_true(play_lead(group, 2 * CONFIRM_S));
+    assert_true(play_lead(group, 3 * CONFIRM_S));
     play_assert_arrives(group, NORTH);
 }
 
@@ -48,77 +47,17 @@ TEST(test_an_automatic_move_ends_once_its_origin_can_serve, PLAY) {
         play_kill(group, WEST);
         group->errors[EAST] = errors[i];
         play_vote(group, EAST, OPINION_UP);
-        play_wait(group, CONFIRM_S - 1);
-        assert_int_equal(way_out(group), WAY_NONE);
-        play_wait(group, 1);
-        assert_ended_with_the_lease_at_home(group);
-        assert_int_equal(service_recent_moves(group->state, 0), 1); /* it took the lease */
+        assert_ends_with_the_lease_at_home(group);
     }
-}
-
-TEST(test_an_automatic_move_ends_when_its_switch_would_wait, PLAY) {
-    struct group *group = play_open(0);
-    play_failover(group);
-    play_revive(group, EAST);
-    assert_int_equal(way_out(group), WAY_NONE); /* it goes on to a region that is well */
-    play_vote(group, WEST, OPINION_DOWN);
-    play_wait(group, 0);
-    assert_ended_with_the_lease_at_home(group);
-}
-
-TEST(test_a_held_move_ends_only_if_its_origin_can_serve_as_before, PLAY) {
-    for (uint32_t has_promoted = 0; has_promoted < 2; has_promoted++) {
-        struct group *group = play_open(has_promoted ? WITH_RUNBOOK : 0);
-        play_failover(group);
-        play_until(group, STEP_SWITCH);
-        play_vote(group, EAST, OPINION_UP);
-        play_wait(group, CONFIRM_S - 1);
-        play_vote(group, WEST, OPINION_DOWN);
-        assert_int_equal(way_out(group), WAY_NONE);
-        play_wait(group, 1);
-        assert_int_equal(execution_is_open(group_execution(group)), has_promoted);
-    }
-}
-
-TEST(test_a_decision_that_has_not_begun_is_left_to_lapse, PLAY) {
-    struct group *group = play_open(WITH_MORE_REGIONS);
-    play_kill(group, EAST);
-    assert_true(play_lead(group, 2 * CONFIRM_S));
-    play_kill(group, WEST);
-    assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
 }
 
 TEST(test_a_move_that_prepares_outlasts_a_short_outage, PLAY) {
     struct group *group = play_open(WITH_COPIES);
     play_failover_for_errors(group);
     play_vote(group, WEST, OPINION_DOWN);
-    play_wait(group, CONFIRM_S - 1);
+    assert_false(play_lead(group, CONFIRM_S - 1));
     assert_true(execution_is_open(group_execution(group)));
-    play_wait(group, 1);
-    assert_ended_with_the_lease_at_home(group);
-    assert_int_equal(service_recent_moves(group->state, 0), 0); /* it cost users nothing */
-}
-
-TEST(test_errors_raise_a_failed_cold_standby_again_only_after_cooldown, PLAY) {
-    struct group *group = play_open(WITH_COLD);
-    play_failover_for_errors(group);
-    play_on(group);
-    assert_int_equal(lease_region(group->state, 0), EAST);
-    play_wait(group, 0);
-    assert_ended_with_the_lease_at_home(group);
-    assert_false(play_lead(group, COOLDOWN_S - 1));
-    assert_false(has_suspect(group));
-    assert_true(play_lead(group, 2 * CONFIRM_S));
-}
-
-TEST(test_a_dead_region_is_left_for_a_cold_standby_that_has_failed_before, PLAY) {
-    struct group *group = play_open(WITH_COLD);
-    play_failover_for_errors(group);
-    play_on(group);
-    play_wait(group, 0);
-    assert_false(errors_region_is_better(group->state, 0, WEST));
-    play_failover(group);
-    play_assert_arrives(group, WEST);
+    assert_ends_with_the_lease_at_home(group);
 }
 
 /* --- what is never given up --- */
@@ -143,24 +82,6 @@ TEST(test_a_move_that_skipped_target_healthy_is_not_ended, PLAY) {
     play_kill(group, WEST);
     play_assert_waits(group);
     play_assert_arrives(group, WEST);
-}
-
-TEST(test_a_move_with_a_forced_config_is_not_undone, PLAY) {
-    struct group *group = play_open(WITH_SET);
-    mongo_lose_majority(play_facts());
-    play_facts()->config_committed = true;
-    group->dead = LOST;
-    play_order(group, EXECUTION_SWITCHOVER, WEST);
-    play_until_sent(group, STEP_FORCE);
-    play_kill(group, WEST);
-    assert_int_equal(way_out(group), WAY_NONE);
-}
-
-TEST(test_a_switchover_is_never_redirected, PLAY) {
-    struct group *group = play_open_due_undo(WITH_MORE_REGIONS);
-    play_kill(group, EAST);
-    play_assert_waits(group);
-    assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
 }
 
 TEST(test_a_move_that_is_being_cancelled_is_left_alone, PLAY) {
@@ -194,32 +115,24 @@ TEST(test_a_move_that_may_have_promoted_is_undone, PLAY) {
     assert_int_equal(service_recent_moves(group->state, 0), 0);
 }
 
-TEST(test_an_undo_waits_until_the_origin_has_been_alive_for_confirm, PLAY) {
+TEST(test_errors_hold_no_undo, PLAY) {
     struct group *group = play_open(WITH_RUNBOOK);
     play_failover(group);
     (void)play_begin_run(group);
     play_kill(group, WEST);
     play_vote(group, EAST, OPINION_UP);
-    assert_false(play_lead(group, CONFIRM_S - 1));
     play_errors(group, EAST, ERRORS_MANY, false);
-    play_wait(group, 2);
     play_assert_turns(group, TURN_UNDO, EAST);
-    play_revive(group, WEST); /* errors don't hold an undo, even if the other region is well */
+    play_revive(group, WEST);
     play_assert_arrives(group, EAST);
-    assert_int_equal(service_recent_moves(group->state, 0), 1);
-    assert_int_equal(service_last_move_ms(group->state, 0), 0);
 }
 
-TEST(test_an_undo_asks_a_person_when_its_runbook_fails, PLAY) {
-    static const enum run_step_phase ends[] = {RUN_STEP_FAILED, RUN_STEP_UNKNOWN, RUN_STEP_LAPSED};
-    for (size_t i = 0; i < ARRAY_LENGTH(ends); i++) {
-        struct group *group = play_open_due_undo(0);
-        play_assert_turns(group, TURN_UNDO, EAST);
-        const struct run *run = play_begin_run(group);
-        play_program(group, run, ends[i]);
-        assert_int_equal(run->phase, RUN_ASKS);
-        assert_null(group_next_step(group, 0));
-    }
+TEST(test_cooldown_and_max_moves_hold_no_undo, PLAY) {
+    struct group *group = play_open_due_undo(0);
+    group_service(group)->last_move_end_ms = group->state->time_ms;
+    service_note_move(group->state, 0);
+    service_note_move(group->state, 0);
+    play_assert_turns(group, TURN_UNDO, EAST);
 }
 
 TEST(test_a_switchover_of_a_half_moved_service_is_not_undone, PLAY) {
@@ -232,48 +145,13 @@ TEST(test_a_switchover_of_a_half_moved_service_is_not_undone, PLAY) {
     play_assert_waits(group);
 }
 
-TEST(test_an_undo_whose_runbook_is_aborted_gives_no_lease, PLAY) {
-    struct group *group = play_open_due_undo(0);
-    play_assert_turns(group, TURN_UNDO, EAST);
-    const struct run *run = play_begin_run(group);
-    play_program(group, run, RUN_STEP_FAILED);
-    struct command *abort = group_new(COMMAND_RUN_CHOICE);
-    abort->run_choice = (struct command_run_choice){
-        .number = run->number, .step = run->step, .choice = CHOICE_ABORT};
-    assert_int_equal(group_do(group, abort), CORE_OK);
-    play_on(group);
-    assert_int_equal(group_execution(group)->result, RESULT_HALF_MOVED);
-    assert_int_equal(lease_region(group->state, 0), NONE_INDEX);
-}
-
 TEST(test_a_switchover_ends_when_the_votes_on_its_destination_go_missing, PLAY) {
     struct group *group = play_open(0);
     play_order(group, EXECUTION_SWITCHOVER, WEST);
     play_until(group, STEP_SWITCH);
     play_vote(group, WEST, OPINION_DOWN);
     play_vote(group, WEST, OPINION_UNKNOWN);
-    play_wait(group, CONFIRM_S);
-    assert_int_equal(lease_region(group->state, 0), EAST);
-}
-
-TEST(test_a_vetoed_redirection_keeps_users_from_a_dead_cold_standby, PLAY) {
-    struct group *group = play_open(WITH_COLD | WITH_MORE_REGIONS);
-    play_failover(group);
-    assert_int_equal(group_override(group, OVERRIDE_VETO, "", 0), CORE_OK);
-    play_wait(group, CONFIRM_S);
-    play_on(group);
-    assert_int_equal(group_service(group)->active, EAST);
-    play_lift(group, OVERRIDE_VETO, "");
-    play_assert_turns(group, TURN_REDIRECT, NORTH);
-}
-
-TEST(test_an_undo_is_never_turned, PLAY) {
-    struct group *group = play_open_due_undo(WITH_MORE_REGIONS);
-    play_assert_turns(group, TURN_UNDO, EAST);
-    play_revive(group, WEST);
-    play_kill(group, EAST);
-    assert_int_equal(way_out(group), WAY_NONE);
-    assert_int_equal(play_turn(group, WEST), CORE_NO_REGION);
+    assert_ends_with_the_lease_at_home(group);
 }
 
 TEST(test_an_undo_first_settles_the_config_that_was_sent, PLAY) {
@@ -327,22 +205,13 @@ TEST(test_a_failover_between_dead_regions_is_redirected, PLAY) {
     assert_int_equal(service_last_move_ms(group->state, 0), group->state->time_ms);
 }
 
-TEST(test_a_redirection_needs_a_dead_origin, PLAY) {
-    struct group *group = play_open_due_redirection(0);
-    play_vote(group, EAST, OPINION_UP);
-    assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
-    play_vote(group, EAST, OPINION_DOWN);
-    assert_int_equal(play_turn(group, NORTH), CORE_NO_REGION);
-    play_wait(group, CONFIRM_S);
-    assert_int_equal(play_turn(group, NORTH), CORE_OK);
-}
-
 TEST(test_a_redirection_prefers_a_well_region_to_a_sick_one, PLAY) {
     struct group *group = play_open_due_redirection(0);
     play_errors(group, NORTH, ERRORS_MANY, false);
-    assert_int_equal(move_turn_destination(group->state, 0), SOUTH);
-    play_vote(group, SOUTH, OPINION_UNKNOWN);
-    assert_int_equal(move_turn_destination(group->state, 0), NORTH);
+    play_assert_turns(group, TURN_REDIRECT, SOUTH);
+
+    group = play_open_due_redirection(0);
+    play_errors(group, NORTH, ERRORS_MANY, false);
     play_vote(group, SOUTH, OPINION_DOWN);
     play_vote(group, SOUTH, OPINION_UP); /* it has only just returned */
     play_assert_turns(group, TURN_REDIRECT, NORTH);
@@ -352,7 +221,6 @@ TEST(test_a_redirection_prefers_a_well_region_to_a_sick_one, PLAY) {
 TEST(test_a_redirection_passes_over_a_region_that_a_gate_holds, PLAY) {
     struct group *group = play_open_due_redirection(0);
     assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "north", DAY_MS), CORE_OK);
-    assert_int_equal(move_turn_destination(group->state, 0), SOUTH);
     play_assert_turns(group, TURN_REDIRECT, SOUTH);
 }
 
@@ -361,53 +229,61 @@ TEST(test_a_redirection_may_be_ended_or_undone, PLAY) {
         struct group *group = play_open_due_redirection(has_promoted ? WITH_RUNBOOK : 0);
         play_assert_turns(group, TURN_REDIRECT, NORTH);
         play_vote(group, EAST, OPINION_UP);
+        play_vote(group, SOUTH, OPINION_DOWN);
         play_kill(group, NORTH);
         if (has_promoted) { /* by the first move, not by the redirection */
             play_assert_turns(group, TURN_UNDO, EAST);
             play_assert_arrives(group, EAST);
         } else {
-            assert_ended_with_the_lease_at_home(group);
+            assert_ends_with_the_lease_at_home(group);
         }
-        assert_int_equal(service_recent_moves(group->state, 0), 1);
     }
-}
-
-TEST(test_a_second_redirection_counts_as_a_move, PLAY) {
-    struct group *group = play_open_due_redirection(0);
-    struct spec_policy *policy = &group->state->spec.services[0].policy;
-    policy->max_moves = 1;
-    play_assert_turns(group, TURN_REDIRECT, NORTH);
-    play_kill(group, NORTH);
-    play_assert_waits(group);
-    assert_int_equal(move_turn_gate(group->state, 0, SOUTH), GATE_FLAPPING);
-    policy->max_moves = 2;
-    play_assert_turns(group, TURN_REDIRECT, SOUTH);
-    play_assert_arrives(group, SOUTH);
-    assert_int_equal(service_recent_moves(group->state, 0), 2);
-}
-
-TEST(test_a_redirection_counts_if_the_first_move_never_cut_over, PLAY) {
-    struct group *group = play_open(WITH_COPIES | WITH_MORE_REGIONS);
-    play_failover(group);
-    play_kill(group, WEST);
-    play_assert_turns(group, TURN_REDIRECT, NORTH);
-    assert_int_equal(service_recent_moves(group->state, 0), 0);
-    play_assert_arrives(group, NORTH);
-    assert_int_equal(service_recent_moves(group->state, 0), 1);
 }
 
 TEST(test_one_more_cold_standby_is_tried_before_users_go_to_a_silent_one, PLAY) {
     struct group *group = play_open(WITH_COLD | WITH_MORE_REGIONS);
     play_failover(group);
     play_on(group);
-    assert_int_equal(move_hold_of(group->state, 0, STEP_SWITCH), HOLD_DOWN);
+    assert_false(play_lead(group, ready_within_s(group) - CONFIRM_S));
+    assert_int_equal(group_service(group)->active, EAST);
     play_assert_turns(group, TURN_REDIRECT, NORTH);
-    assert_int_equal(standing_of(group->state, 0, NORTH), STANDING_FAILING);
+    play_revive(group, NORTH);
     play_assert_arrives(group, NORTH);
 }
 
-/* These are the frozen rules of level4_moves.c. test_rulings.c and test_rule.c have today's. */
-int main(void) {
-    group_use_level(4);
-    return test_run_all(NULL, NULL);
+/* --- approvals --- */
+
+static enum core_error approve(struct group *group, const char *to, uint64_t epoch) {
+    struct command *command = group_new(COMMAND_APPROVE);
+    command->choice = (struct command_choice){.service = "nocturnal", .epoch = epoch};
+    (void)TEXT_COPY(command->choice.to, to);
+    return group_do(group, command);
+}
+
+TEST(test_without_mode_auto_a_turn_needs_an_approval, PLAY) {
+    static const enum service_mode modes[] = {MODE_OBSERVE, MODE_ADVISE};
+    for (size_t i = 0; i < ARRAY_LENGTH(modes); i++) {
+        struct group *group = play_open_due_undo(0);
+        uint64_t next = group_service(group)->epoch + 1;
+        group->state->spec.services[0].mode = modes[i];
+        assert_false(play_lead(group, 5 * CONFIRM_S));
+        assert_int_equal(move_turn_destination(group->state, 0), EAST);
+        assert_int_equal(approve(group, "us-west-2", next), CORE_NO_REGION);
+        assert_int_equal(approve(group, "nowhere", next), CORE_NO_REGION);
+        assert_int_equal(approve(group, "us-east-1", next - 1), CORE_CHANGED);
+        assert_int_equal(approve(group, "us-east-1", next), CORE_OK);
+        play_assert_turns(group, TURN_UNDO, EAST);
+        assert_string_equal(group_execution(group)->actor, "alice");
+    }
+}
+
+TEST(test_the_leader_names_a_region_that_lacks_only_an_approval, PLAY) {
+    struct group *group = play_open_due_redirection(0);
+    struct gate_reading gates[GATE_COUNT];
+    uint32_t to;
+    group->state->spec.services[0].mode = MODE_ADVISE;
+    assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "north", DAY_MS), CORE_OK);
+    play_assert_waits(group);
+    assert_int_equal(policy_choose_turn(group->state, &group->input, 0, &to, gates), GATE_MODE);
+    assert_int_equal(to, SOUTH);
 }

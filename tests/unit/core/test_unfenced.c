@@ -107,16 +107,13 @@ TEST(test_a_region_has_returned_when_its_silent_nodes_report_again, PLAY) {
 }
 
 TEST(test_so_has_a_region_whose_nodes_were_silent_before_the_run, PLAY) {
-    for (uint32_t level = 5; level <= 6; level++) {
-        group_use_level(level);
-        struct group *group = play_open(WITH_RUNBOOK);
-        play_failover(group);
-        silence_the_east(group);
-        const struct run *run = play_begin_run(group);
-        play_vote(group, EAST, OPINION_DOWN);
-        play_finish_run(group, run);
-        assert_int_equal(group_service(group)->unfenced_back, level == 6 ? BIT(EAST) : 0);
-    }
+    struct group *group = play_open(WITH_RUNBOOK);
+    play_failover(group);
+    silence_the_east(group);
+    const struct run *run = play_begin_run(group);
+    play_vote(group, EAST, OPINION_DOWN);
+    play_finish_run(group, run);
+    assert_int_equal(group_service(group)->unfenced_back, BIT(EAST));
 }
 
 TEST(test_its_return_is_remembered_until_the_next_run, PLAY) {
@@ -138,13 +135,4 @@ TEST(test_a_move_back_or_an_adoption_forgets_it, PLAY) {
         play_on(group);
         assert_int_equal(group_service(group)->unfenced, 0);
     }
-}
-
-TEST(test_level_4_remembers_none, PLAY) {
-    struct group *group = play_open(WITH_RUNBOOK);
-    group->state->feature_level = group->supports = 4;
-    play_failover(group);
-    play_assert_arrives(group, WEST);
-    silence_the_east(group);
-    assert_int_equal(group_service(group)->unfenced, 0);
 }

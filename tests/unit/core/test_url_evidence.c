@@ -266,24 +266,3 @@ TEST(test_the_finding_ends_with_the_outage, PLAY) {
     assert_false(play_lead(group, 2));
     assert_false(group_service(group)->ruling.url_works);
 }
-
-TEST(test_the_new_fields_of_a_ruling_wait_for_their_level, PLAY) {
-    const struct ruling too_new[] = {{.url_works = true},
-                                     {.url_has_worked = true},
-                                     {.url_outlives_database = true},
-                                     {.may_have_unseen_writes = true},
-                                     {.has_old_primary = true},
-                                     {.was_down_to_promote = true},
-                                     {.loss_ms = 1}};
-    group_use_level(5);
-    struct group *group = play_open(0);
-    for (size_t i = 0; i < ARRAY_LENGTH(too_new); i++) {
-        struct command *command = group_new_ruling(group, 0, ALLOW_PREPARING);
-        command->ruling.ruling = too_new[i];
-        assert_int_equal(group_do(group, command), CORE_NOT_SUPPORTED);
-        command = group_new_ruling(group, 0, ALLOW_PREPARING);
-        command->ruling.ruling = too_new[i];
-        rule_fit_to_level(group->state, &command->ruling.ruling);
-        assert_int_equal(group_do(group, command), CORE_OK);
-    }
-}

@@ -185,12 +185,9 @@ static enum core_error correct_region(struct group *group, uint32_t node, const 
     return group_do(group, command);
 }
 
-TEST(test_a_region_is_corrected_from_level_4_on, ADOPTED) {
+TEST(test_a_region_is_corrected, ADOPTED) {
     struct group *group = *state;
     assert_true(decided_until(group));
-    group->state->feature_level = 3;
-    assert_int_equal(correct_region(group, EU, "us-west-2"), CORE_CHANGED);
-    group->state->feature_level = 4;
     assert_int_equal(correct_region(group, EU, ""), CORE_CHANGED);
     assert_int_equal(correct_region(group, EU, "us-west-2"), CORE_OK);
     assert_string_equal(group->state->nodes[EU].region, "us-west-2");
@@ -418,38 +415,6 @@ TEST(test_cooldown_after_an_automatic_move, ADOPTED) {
     (void)group_run(group, EVERYBODY, all_up, 10, 1000, NULL); /* the east serves its users */
     assert_false(group_run(group, WITHOUT_EAST, east_down, 100, 1000, has_decided));
     assert_true(group_saw(group, EVENT_BLOCKED));
-}
-
-/* A group of the first release counts every move, until it is at level 2. */
-TEST(test_cooldown_when_the_level_rises, ADOPTED) {
-    struct group *group = *state;
-    group->state->feature_level = 1;
-    assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
-    group_carry_out(group);
-    assert_int_equal(group_tick(group), CORE_OK);
-    group_service(group)->recent_move_ms[3] = 7;
-    group_service(group)->recent_move_ms[4] = 9;
-    group_service(group)->recent_move_ms[5] = 8;
-    assert_int_equal(group_service(group)->last_move_end_ms, group->state->time_ms);
-    group_reach_level(group, 2);
-    assert_int_equal(group_service(group)->last_move_end_ms, 9);
-}
-
-/* Level 1. No TICK came while an operator's move ran: its end is dated by the next one, not by the
- * last. */
-TEST(test_cooldown_of_a_move_between_ticks, ADOPTED) {
-    struct group *group = *state;
-    group->state->feature_level = group->supports = 1;
-    uint64_t day_ms = 86400000;
-    group->wall_ms += 10 * day_ms;
-    assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
-    group_carry_out(group);
-    group->wall_ms += 1000;
-    assert_int_equal(group_tick(group), CORE_OK);
-    assert_int_equal(group_service(group)->last_move_end_ms, group->state->time_ms);
-    assert_false(group_run(group, 5u, down_west, 100, 1000, has_decided));
-    group_run(group, 5u, down_west, 60, 30000, NULL);
-    assert_true(group_run(group, 5u, down_west, 60, 1000, has_decided));
 }
 
 static bool has_no_override(const struct group *group) {
