@@ -48,7 +48,7 @@ sim: ## whole groups on virtual time: SEEDS=1000 from SEED=1 on, JOBS=2; SEED=7 
 	    $(if $(SECONDS),--seconds $(SECONDS)) $(if $(WITHOUT),--without $(WITHOUT)) \
 	    $(if $(SMALL),--small) $(if $(SET),--set) $(if $(WITH),--with $(WITH)) $(if $(WILD),--wild) $(if $(PAIRS),--all-pairs) $(if $(SALT),--salt $(SALT)) \
 	    $(if $(STAGED),--staged $(STAGED)) $(if $(READY),--ready) $(if $(LOSS),--loss) $(if $(RIVALS),--rivals) $(if $(STORY),--story $(STORY)) \
-	    $(if $(NIGHTS),--nights) $(if $(PLAIN),--plain) $(if $(ON_CALL),--on-call) $(if $(LONG_LAG),--long-lag) $(if $(TRIES),--tries $(TRIES)) $(if $(COOLDOWN),--cooldown $(COOLDOWN)) $(if $(LEVEL),--level $(LEVEL)) $(if $(filter random,$(RULE)),--random-rule) \
+	    $(if $(NIGHTS),--nights) $(if $(PLAIN),--plain) $(if $(ON_CALL),--on-call) $(if $(LONG_LAG),--long-lag) $(if $(TRIES),--tries $(TRIES)) $(if $(COOLDOWN),--cooldown $(COOLDOWN)) $(if $(LEVEL),--level $(LEVEL)) $(if $(filter random,$(RULE)),--random-rule,$(if $(RULE),--bad-rule $(RULE))) \
 	    $(if $(TRACE),--trace,$(if $(SHRINK),--shrink,--seeds $(SEEDS) --jobs $(JOBS)$(if $(MONTH), --batch 1)))
 
 mutants: ## deliberate bugs, each of which the simulator must find; some minutes to half an hour

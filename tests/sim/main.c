@@ -29,7 +29,7 @@ static const char help[] =
     "                  [--wild] [--loss] [--rivals] [--old-features]\n"
     "                  [--all-pairs] [--random-rule] [--without-standings]\n"
     "                  [--nights] [--plain] [--on-call] [--level N] [--limits] [--trace-all]\n"
-    "                  [--long-lag] [--cooldown S] [--tries S]\n"
+    "                  [--long-lag] [--cooldown S] [--tries S] [--bad-rule NAME]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -53,6 +53,7 @@ static const char help[] =
     "every fault, also those that a limit forces. --trace-all adds the nodes' logs to the trace.\n"
     "--tries: in each night, somebody tries the standby every S seconds; 0 plays the same nights\n"
     "without tries.\n"
+    "--bad-rule: the rule for moves is bad on purpose, in a way that README.md names.\n"
     "--on-call: in each night, somebody types the command of the newest page.\n"
     "--long-lag: in each night, the replica set's `max_lag` is two minutes.\n"
     "--story: regions fail in part, and users judge; `all`, or a name from README.md.\n"
@@ -154,11 +155,20 @@ static enum story_kind story_of(const char *name) {
     return story_named(name);
 }
 
+static enum bad_rule bad_rule_of(const char *word) {
+    enum bad_rule rule = bad_rule_named(word);
+    if (rule == BAD_RULE_NONE) {
+        (void)fprintf(stderr, "noctua-sim: there is no bad rule \"%s\"\n", word);
+        exit(2);
+    }
+    return rule;
+}
+
 static uint32_t level_of(const char *text) {
     uint64_t level = number(text);
-    if (level < USERS_LEVEL || level > FEATURE_LEVEL_NEWEST) {
-        (void)fprintf(stderr, "noctua-sim: --level takes the levels from %d to %d\n", USERS_LEVEL,
-                      FEATURE_LEVEL_NEWEST);
+    if (level < FEATURE_LEVEL_FLOOR || level > FEATURE_LEVEL_NEWEST) {
+        (void)fprintf(stderr, "noctua-sim: --level takes the levels from %d to %d\n",
+                      FEATURE_LEVEL_FLOOR, FEATURE_LEVEL_NEWEST);
         exit(2);
     }
     return (uint32_t)level;
@@ -322,23 +332,41 @@ static void take_large_pages(char **argv) {
 
 int main(int argc, char **argv) {
     static const struct option long_options[] = {
-        {"seed", required_argument, NULL, 's'},    {"seeds", required_argument, NULL, 'n'},
-        {"jobs", required_argument, NULL, 'j'},    {"seconds", required_argument, NULL, 't'},
-        {"batch", required_argument, NULL, 'b'},   {"shrink", no_argument, NULL, 'k'},
-        {"without", required_argument, NULL, 'w'}, {"small", no_argument, NULL, 'm'},
-        {"set", no_argument, NULL, 'o'},           {"salt", required_argument, NULL, 'a'},
-        {"with", required_argument, NULL, 'W'},    {"wild", no_argument, NULL, 'i'},
-        {"all-pairs", no_argument, NULL, 'p'},     {"staged", required_argument, NULL, 'g'},
-        {"trace", no_argument, NULL, 'v'},         {"month", no_argument, NULL, 'M'},
-        {"help", no_argument, NULL, 'h'},          {"ready", no_argument, NULL, 'R'},
-        {"loss", no_argument, NULL, 'L'},          {"rivals", no_argument, NULL, '2'},
-        {"story", required_argument, NULL, 'S'},   {"without-standings", no_argument, NULL, 'q'},
-        {"random-rule", no_argument, NULL, 'r'},   {"nights", no_argument, NULL, 'N'},
-        {"plain", no_argument, NULL, 'P'},         {"on-call", no_argument, NULL, 'O'},
-        {"tries", required_argument, NULL, 'Y'},   {"cooldown", required_argument, NULL, 'C'},
-        {"long-lag", no_argument, NULL, 'G'},      {"level", required_argument, NULL, 'l'},
-        {"limits", no_argument, NULL, 'I'},        {"trace-all", no_argument, NULL, 'V'},
-        {"old-features", no_argument, NULL, 'D'},  {NULL, 0, NULL, 0},
+        {"seed", required_argument, NULL, 's'},
+        {"seeds", required_argument, NULL, 'n'},
+        {"jobs", required_argument, NULL, 'j'},
+        {"seconds", required_argument, NULL, 't'},
+        {"batch", required_argument, NULL, 'b'},
+        {"shrink", no_argument, NULL, 'k'},
+        {"without", required_argument, NULL, 'w'},
+        {"small", no_argument, NULL, 'm'},
+        {"set", no_argument, NULL, 'o'},
+        {"salt", required_argument, NULL, 'a'},
+        {"with", required_argument, NULL, 'W'},
+        {"wild", no_argument, NULL, 'i'},
+        {"all-pairs", no_argument, NULL, 'p'},
+        {"staged", required_argument, NULL, 'g'},
+        {"trace", no_argument, NULL, 'v'},
+        {"month", no_argument, NULL, 'M'},
+        {"help", no_argument, NULL, 'h'},
+        {"ready", no_argument, NULL, 'R'},
+        {"loss", no_argument, NULL, 'L'},
+        {"rivals", no_argument, NULL, '2'},
+        {"story", required_argument, NULL, 'S'},
+        {"without-standings", no_argument, NULL, 'q'},
+        {"random-rule", no_argument, NULL, 'r'},
+        {"nights", no_argument, NULL, 'N'},
+        {"plain", no_argument, NULL, 'P'},
+        {"on-call", no_argument, NULL, 'O'},
+        {"tries", required_argument, NULL, 'Y'},
+        {"cooldown", required_argument, NULL, 'C'},
+        {"long-lag", no_argument, NULL, 'G'},
+        {"level", required_argument, NULL, 'l'},
+        {"limits", no_argument, NULL, 'I'},
+        {"trace-all", no_argument, NULL, 'V'},
+        {"old-features", no_argument, NULL, 'D'},
+        {"bad-rule", required_argument, NULL, 'B'},
+        {NULL, 0, NULL, 0},
     };
     take_large_pages(argv);
     struct sim_options options = {.seed = 1, .seconds = SEED_SECONDS_DEFAULT};
@@ -392,6 +420,9 @@ int main(int argc, char **argv) {
             break;
         case 'q':
             options.without_standings = true;
+            break;
+        case 'B':
+            options.bad_rule = bad_rule_of(optarg);
             break;
         case 'r':
             options.has_random_rule = true;

@@ -71,6 +71,7 @@ sim_sources = files(
   'machine/vcpu_quota.c',
   'machine/versions.c',
   'main.c',
+  'nights/bad_rule.c',
   'nights/night.c',
   'nights/night_events.c',
   'nights/night_runbook.c',

@@ -12,7 +12,6 @@
 #define HOME 0
 #define SALT UINT64_C(0x70616365)
 #define USUAL_TIMEOUT_MS 500
-#define SLOW_LEVEL 4 /* the first that takes every pace */
 #define SLOWEST_MS 30000
 #define FALL_IN_FAULTS_MAX 5 /* a world with faults would be too long with more */
 #define LOOK_US (100 * SIM_MS)
@@ -84,13 +83,9 @@ void paces_draw(struct sim *sim) {
     }
 }
 
-void paces_fill_spec(const struct sim *sim, uint32_t service, uint32_t feature_level,
-                     struct spec_service *spec) {
-    /* A first spec may come before the group has agreed on its level. */
-    bool is_early = feature_level < SLOW_LEVEL;
-    struct world_pace usual = {(uint32_t)sim->interval_ms, USUAL_TIMEOUT_MS, WORLD_FALL};
+void paces_fill_spec(const struct sim *sim, uint32_t service, struct spec_service *spec) {
     for (uint32_t c = 0; c < spec->check_count; c++) {
-        const struct world_pace *pace = is_early ? &usual : &sim->paces[service][c];
+        const struct world_pace *pace = &sim->paces[service][c];
         spec->checks[c].interval_ms = pace->interval_ms;
         spec->checks[c].timeout_ms = pace->timeout_ms;
         spec->checks[c].fall = pace->fall;

@@ -16,9 +16,8 @@ enum world_failing { FAILING_BY_CHANCE, FAILING_SLOWLY, FAILING_AT_ONCE, FAILING
 /* After all other draws. Most worlds keep sim->interval_ms for all checks. */
 void paces_draw(struct sim *sim);
 /* Puts the paces into a service's checks and replica set. */
-void paces_fill_spec(const struct sim *sim, uint32_t service, uint32_t feature_level,
-                     struct spec_service *spec);
-/* Of the service's first check. A spec for an older version has the usual pace. */
+void paces_fill_spec(const struct sim *sim, uint32_t service, struct spec_service *spec);
+/* Of the service's first check. */
 struct world_pace paces_in_force(struct sim *sim, uint32_t service);
 /* From the failure of a region until the service's first check is down, without the jitter. */
 uint64_t paces_notice_ms(struct sim *sim, uint32_t service);

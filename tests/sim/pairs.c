@@ -60,9 +60,9 @@ static const char *word_of(int item) {
                              : sim_fault_text(fault_of(item));
 }
 
-/* Older versions refuse a spec with newer features. */
+/* A feature counts only if the spec came before the faults ended. */
 static bool has_had(const struct sim *sim, int item) {
-    return item < WITH_COUNT ? sim->has_whole_spec && world_with(sim, (enum world_feature)item)
+    return item < WITH_COUNT ? sim->has_spec_in_faults && world_with(sim, (enum world_feature)item)
                              : sim->counts[fault_of(item)] > 0;
 }
 

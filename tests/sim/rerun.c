@@ -74,6 +74,9 @@ void rerun_line(const struct sim_options *options, char ret_line[RERUN_SIZE]) {
     if (options->has_random_rule) {
         add(ret_line, " RULE=random");
     }
+    if (options->bad_rule != BAD_RULE_NONE) {
+        add(ret_line, " RULE=%s", bad_rule_word(options->bad_rule));
+    }
     if (options->level != 0) {
         add(ret_line, " LEVEL=%u", options->level);
     }

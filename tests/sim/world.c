@@ -451,8 +451,7 @@ static bool is_quiet(const struct sim *sim) {
     return target_is_quiet(sim->target) && (sim->set == NULL || set_is_quiet(sim->set));
 }
 
-/* The spec comes when the group has agreed on its feature level, so that it can have all features.
- */
+/* The spec comes when the group has a leader, and has agreed on its feature level. */
 static void set_up(struct sim *sim) {
     uint64_t end_us = sim->now_us + 20 * SIM_SECOND;
     while (sim->now_us < end_us && world_newest_state(sim)->feature_level < sim->oldest_level) {

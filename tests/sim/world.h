@@ -11,6 +11,7 @@
 #include "judge/last_failure.h"
 #include "kinds/loss.h"
 #include "judge/name_servers.h"
+#include "nights/bad_rule.h"
 #include "nights/night.h"
 #include "machine/node.h"
 #include "judge/pages.h"
@@ -97,6 +98,7 @@ struct sim_options {
     bool is_plain;     /* a night in which home only dies, or nothing happens */
     bool lists_limits; /* a line for every fault of a night, also for one that a limit forces */
     uint32_t level;    /* at which the group begins; 0: drawn, or in a night the newest real one */
+    enum bad_rule bad_rule;
     enum story_kind story;
     enum sim_staging staging;
     uint32_t salt; /* another course of the same world; 0: the usual one */
@@ -193,10 +195,10 @@ struct sim {
     uint64_t lateness_ms;      /* of late requests, at most */
     uint64_t disk_most_us;     /* that a sync takes, usually */
     uint64_t distance_us;      /* one way between two regions */
-    bool is_calm;        /* nodes, disks, links and requests seldom fail, so that moves get far */
-    bool is_storm;       /* every fault comes, so that the rare ones meet */
-    bool has_rarities;   /* a calm world in which the faults come that need a working group */
-    bool has_whole_spec; /* with all features, before the faults ended */
+    bool is_calm;      /* nodes, disks, links and requests seldom fail, so that moves get far */
+    bool is_storm;     /* every fault comes, so that the rare ones meet */
+    bool has_rarities; /* a calm world in which the faults come that need a working group */
+    bool has_spec_in_faults;                 /* somebody has sent a spec before the faults ended */
     bool has_old_records[WORLD_SERVICE_MAX]; /* somebody has pointed them to another region */
     bool falls_often;                        /* the active region does */
     bool has_lost_storage;                   /* a node has, once */
@@ -413,7 +415,7 @@ uint32_t judge_repairs_since(const struct sim *sim, uint32_t service, uint64_t s
 uint64_t judge_last_repair_us(const struct sim *sim, uint32_t service);
 
 /* world_spec.c: the caller frees it */
-struct spec *world_make_spec(struct sim *sim, uint32_t feature_level);
+struct spec *world_make_spec(struct sim *sim);
 
 /* set/world.c: whether this world has a replica set, and what it is like */
 void set_draw(struct sim *sim);

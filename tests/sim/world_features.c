@@ -25,7 +25,7 @@ static const struct {
 static const uint32_t exclusions[] = {
     WITH(STEER_NONE) | WITH(STEER_PRIMARY) | WITH(STEER_CONFIG), /* values of one key */
     WITH(COLD) | WITH(WARM),                                     /* likewise */
-    WITH(COLD) | WITH(SET), /* a spec of older levels has no such standby; see features_draw */
+    WITH(COLD) | WITH(SET), /* only nights with tries have both; see features_draw */
 };
 
 const char *feature_word(enum world_feature feature) {

@@ -1,4 +1,4 @@
-/* The spec of a world's services, with every feature that the group's level allows. */
+/* The spec of a world's services. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -32,7 +32,7 @@ static void fill_errors(const struct sim *sim, struct spec_service *service) {
     }
 }
 
-struct spec *world_make_spec(struct sim *sim, uint32_t feature_level) {
+struct spec *world_make_spec(struct sim *sim) {
     struct spec *spec = calloc(1, sizeof *spec);
     if (spec == NULL) {
         abort();
@@ -72,33 +72,33 @@ struct spec *world_make_spec(struct sim *sim, uint32_t feature_level) {
         if (s == 0 && sim->set != NULL) {
             set_fill_spec(sim, &service->mongo);
         }
-        paces_fill_spec(sim, s, feature_level, service);
-        if (sim->errors_percent != 0 && feature_level >= 3) {
+        paces_fill_spec(sim, s, service);
+        if (sim->errors_percent != 0) {
             fill_errors(sim, service);
         }
-        if (world_with(sim, WITH_LATCH) && feature_level >= 2) {
+        if (world_with(sim, WITH_LATCH)) {
             service->latch.region = LATCH_REGION;
             (void)TEXT_COPY(service->latch.bucket.id, LATCH_BUCKET);
             (void)TEXT_COPY(service->latch.bucket.fence_name, LATCH_HOST);
         }
-        if (sim->clusters != NULL && feature_level >= 2) {
-            clusters_fill_spec(sim->clusters, s, feature_level, service);
+        if (sim->clusters != NULL) {
+            clusters_fill_spec(sim->clusters, s, service);
         }
-        if (sim->runbooks != NULL && feature_level >= 2) {
-            runbooks_fill_spec(sim->runbooks, service, feature_level);
+        if (sim->runbooks != NULL) {
+            runbooks_fill_spec(sim->runbooks, service);
         }
         service->policy = (struct spec_policy){.confirm_ms = sim->confirm_ms,
                                                .cooldown_ms = sim->cooldown_ms,
                                                .max_moves = sim->max_moves,
                                                .max_moves_window_ms = 3600000,
                                                .lease_ms = sim->lease_ms};
-        if (world_with(sim, WITH_REPAIR) && feature_level >= 3) {
+        if (world_with(sim, WITH_REPAIR)) {
             service->policy.foreign_change = FOREIGN_REPAIR;
         }
-        if (world_with(sim, WITH_EARLY_RAISE) && feature_level >= 4) {
+        if (world_with(sim, WITH_EARLY_RAISE)) {
             service->policy.prepare = PREPARE_SUSPECTED;
         }
-        if (sim->options.of_night && feature_level >= 4) {
+        if (sim->options.of_night) {
             night_fill_spec(sim, service);
         }
     }

@@ -37,7 +37,7 @@ LEASE = {
         "a move takes the lease while it prepares",
         ["a preparation keeps the lease (39)"],
         [(CORE + "lease.c", "lease != NULL && lease->phase == STEP_WAITING", "false")],
-        options=("--with", "setbacks,cold,errors,lease", "--level", "5")),
+        options=("--with", "setbacks,cold,errors,lease")),
     "lease-back-beside-promotion": mutant(
         "the active region regains its lease although a replaced move has promoted another region",
         ["no lease beside a promotion (36)"],

@@ -23,8 +23,9 @@ STAGES = {
         "a switchover begins its cut-over before the copies are ready",
         ["a preparation moves nothing (39)"],
         [(CORE + "plan.c", "kind == EXECUTION_SWITCHOVER ? capacity : 0;", "0;"),
-         (CORE + "plan.c", " || (kind == EXECUTION_SWITCHOVER && stage != STAGE_CAPACITY);", ";")],
-        options=("--with", "setbacks,warm,errors,lease,before-switch", "--level", "4"),
+         (CORE + "plan.c", " || (kind == EXECUTION_SWITCHOVER && stage != STAGE_CAPACITY);", ";"),
+         (CORE + "rule/rows.def", "awaits_all_copies, ANSWERS,", "awaits_all_copies, 0,")],
+        options=("--with", "setbacks,warm,errors,lease,before-switch"),
     ),
 }
 
@@ -199,6 +200,13 @@ MEMORY = {
         IDLE + [TIMED],
         [(RUNBOOK, "node == NONE_INDEX || state->nodes[node].expired", "node == NONE_INDEX")],
         options=("--with", "setbacks,before-switch,lease,third-region"),
+    ),
+    "unfenced-forgotten": Mutant(
+        "a region that was down during `before_switch` returns with a writable store, and nobody is told",
+        ["two-stores"],
+        [(RUNBOOK, "(doubts ? from : 0)) & ~to;", "(doubts ? 0 : 0)) & ~to;"),
+         (RUNBOOK, "        s->unfenced |= region_bit(from);\n", "")],
+        options=("--nights", "--with", "before-switch"),
     ),
     "runbook-ignores-pause": Mutant(
         "a pause doesn't hold a move between the steps of its runbook",

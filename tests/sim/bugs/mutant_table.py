@@ -439,19 +439,6 @@ MUTANTS |= {
           "    return true || !must || needs_all(needs, facts->steps[STEP_CAPACITY]);")],
         options=("--with", "capacity"),
     ),
-    "lease-while-preparing": Mutant(
-        "a switchover that waits for capacity stops leases",
-        ["a preparation holds up nothing (39)"],
-        [(CORE + "level4_moves.c", "    return execution_is_preparing(execution) || (",
-          "    return execution->of_errors && (")],
-        options=("--with", "capacity,lease", "--level", "4"),
-    ),
-    "begins-suspected": Mutant(
-        "a switchover that waited for capacity begins although its region is suspected meanwhile",
-        ["a preparation holds up nothing (39)"],
-        [(CORE + "level4_moves.c", "    if (s->suspect.open) {", "    if (false) {")],
-        options=("--with", "capacity", "--level", "4"),
-    ),
     "cold-unprobed": Mutant(
         "a move to a cold standby doesn't wait for its checks",
         ["a cold standby passes its checks first (24)"],

@@ -113,19 +113,18 @@ static void draw_rarities(struct sim *sim) {
 }
 
 static void draw_settings(struct sim *sim) {
-    static const uint32_t levels[] = {FEATURE_LEVEL_NEWEST, USERS_LEVEL, FEATURE_LEVEL_OF_PRODUCT};
+    static const uint32_t levels[] = {FEATURE_LEVEL_NEWEST, FEATURE_LEVEL_FLOOR,
+                                      FEATURE_LEVEL_OF_PRODUCT};
     static const uint64_t intervals_ms[] = {1000, 1000, 2000, 5000};
     static const uint64_t disks_us[] = {2500, 2500, 2500, 2500, 30000, 30000, 120000, 400000};
     struct chance *chance = &sim->chance;
     sim->member_count = world_with(sim, WITH_FIVE_NODES) ? 5 : 3;
     sim->node_count = sim->member_count + (uint32_t)chance_below(chance, 5);
     sim->node_count = sim->node_count > SIM_NODE_MAX ? SIM_NODE_MAX : sim->node_count;
-    /* A service can't get another `steer` later: the world's replica set would not know of it. */
-    bool is_old = !sim->is_calm && chance_below(chance, 5) < 2 &&
-                  (sim->features & (WITH(STEER_NONE) | WITH(STEER_PRIMARY))) == 0;
-    sim->oldest_level = is_old
-                            ? (uint32_t)chance_between(chance, FEATURE_LEVEL_FIRST, USERS_LEVEL - 1)
-                            : levels[chance_below(chance, ARRAY_LENGTH(levels))];
+    if (!sim->is_calm) {
+        (void)chance_next(chance); /* the recorded seeds need this draw to give their worlds */
+    }
+    sim->oldest_level = levels[chance_below(chance, ARRAY_LENGTH(levels))];
     if (sim->options.level != 0) {
         sim->oldest_level = sim->options.level;
     } else if (sim->options.has_random_rule) {

@@ -166,15 +166,11 @@ void staging_draw_mix(struct sim *sim) {
         sim->lateness_ms = 30000;
     } else if (staging == STAGING_LOST_STORAGE) {
         sim->node_count++; /* a spare */
-        /* At the first level nodes keep no notes of each other, so each has only its own checks. */
-        sim->oldest_level = sim->options.seed % 2 == 0 ? FEATURE_LEVEL_FIRST : FEATURE_LEVEL_NEWEST;
     } else if (staging == STAGING_SLOW_STANDBY) {
         sim_at(sim, 0, on_slow_standby, sim);
     } else if (staging == STAGING_STUCK_RECORDS) {
         sim_at(sim, 0, on_stuck_records, sim);
     } else if (staging == STAGING_EDITED_RECORDS) {
-        /* From level 5 on, the rule holds the step before the records are read. */
-        sim->oldest_level = sim->options.seed % 2 == 0 ? 4 : FEATURE_LEVEL_NEWEST;
         sim->confirm_ms = 20000; /* so that no redirection comes first */
         sim_at(sim, 0, on_edited_records, sim);
     } else if (staging == STAGING_LONG_LEASE) {

@@ -97,7 +97,7 @@ void judge_scaled(struct sim *sim, const struct copies *copies, const char *eid,
 
 /* --- what the log says --- */
 
-/* From feature level 5 on, `ready_within` counts from the first move that asked for the copies,
+/* `ready_within` counts from the first move that asked for the copies,
  * until the users have come or the standby was lowered. A switchover gets the whole time again. */
 static void note_asking(struct sim *sim, const struct state *state, uint32_t s) {
     struct judged_service *kept = &sim->judged->services[s];
@@ -106,7 +106,8 @@ static void note_asking(struct sim *sim, const struct state *state, uint32_t s) 
         uint64_t *asked_us = &kept->asked_us[execution->to];
         if (execution->kind == EXECUTION_STANDBY) {
             *asked_us = 0;
-        } else if (execution->is_ruled && (*asked_us == 0 || !execution->automatic)) {
+        } else if (execution_kind_moves(execution->kind) &&
+                   (*asked_us == 0 || !execution->automatic)) {
             *asked_us = sim->now_us;
         }
     }
@@ -117,7 +118,7 @@ static void note_asking(struct sim *sim, const struct state *state, uint32_t s) 
 
 static uint64_t asked_us_of(const struct judged_service *kept, const struct execution *execution) {
     uint64_t asked_us = kept->asked_us[execution->to];
-    return execution->is_ruled && asked_us != 0 ? asked_us : kept->opened_us;
+    return execution_kind_moves(execution->kind) && asked_us != 0 ? asked_us : kept->opened_us;
 }
 
 /* Users come: there is enough, or waiting was of no use. A refused pod is no excuse while others
@@ -174,8 +175,7 @@ static bool may_time_run_ahead(const struct sim *sim, const struct state *state,
 }
 
 /* The wait for capacity has just ended. If no node sees the cold standby alive, only a failover may
- * go on, after `ready_within`. Without stages the switch follows, so the origin must not be alive.
- */
+ * go on, after `ready_within`. */
 static void judge_cold_standby(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
@@ -195,9 +195,7 @@ static void judge_cold_standby(struct sim *sim, const struct state *state, uint3
         judge_users_excuse(sim, s, EXCUSE_CLOCKS_JUMPED);
         is_early = false;
     }
-    if (execution->kind != EXECUTION_FAILOVER || is_early ||
-        (!execution->has_stages &&
-         judged_count_witnesses(state, s, service->active) == state->node_count)) {
+    if (execution->kind != EXECUTION_FAILOVER || is_early) {
         sim_broken(sim, "a cold standby passes its checks first (24)",
                    "svc%u: nobody sees %s alive after %.1f s", s + 1, world_regions[execution->to],
                    (double)waited_us / 1e6);
@@ -232,31 +230,19 @@ static void judge_step_of_capacity(struct sim *sim, const struct state *state, u
     }
 }
 
-/* What was asked for minutes ago begins now. From feature level 5 on, the confirm window stays open
- * during a switchover, and its failover replaces that move. */
-static void judge_beginning(struct sim *sim, const struct state *state, uint32_t s) {
-    const struct service *service = &state->services[s];
-    if (service->suspect.open && !service->execution.is_ruled) {
-        sim_broken(sim, "a preparation holds up nothing (39)",
-                   "svc%u: a switchover begins in the middle of a suspicion", s + 1);
-    }
-}
-
 void judge_capacity(struct sim *sim, const struct state *state, uint32_t s) {
     const struct judged_service *kept = &sim->judged->services[s];
     const struct execution *execution = &state->services[s].execution;
     const struct step *wait = find_wait(execution);
     bool prepares = wait != NULL && execution->kind == EXECUTION_SWITCHOVER &&
                     wait->phase != STEP_DONE && wait->phase != STEP_RELEASED;
-    bool must_wait = !sim->options.has_random_rule; /* only the rule makes a move wait for copies */
+    /* Only the rule makes a move wait for copies. */
+    bool must_wait = !sim->options.has_random_rule && sim->options.bad_rule != BAD_RULE_RECKLESS;
     note_asking(sim, state, s);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         if (must_wait && step == wait && step->phase == STEP_DONE && kept->phases[i] != STEP_DONE) {
             judge_cold_standby(sim, state, s);
-            if (execution->kind == EXECUTION_SWITCHOVER) {
-                judge_beginning(sim, state, s);
-            }
         }
         if (is_of_capacity(step)) {
             judge_step_of_capacity(sim, state, s, i);

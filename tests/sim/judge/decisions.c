@@ -3,15 +3,13 @@
 #include "base/text.h"
 #include "private.h"
 
-static bool saw_it_down(const struct sim_node *node, const struct state *state,
-                        const struct seen *seen, uint64_t suspect_us) {
+static bool saw_it_down(const struct sim_node *node, const struct seen *seen, uint64_t suspect_us) {
     const struct sim *sim = node->sim;
     bool errors_go_on = false;
     bool is_fresh = false;
     for (uint32_t c = 0; c < WORLD_CHECK_MAX; c++) {
         const struct seen_failure *last = &seen->last_bad[c];
-        bool stands = state->feature_level >= 4 &&
-                      last->start_us >= sim->judged->rejoined_us[node->place] &&
+        bool stands = last->start_us >= sim->judged->rejoined_us[node->place] &&
                       last->start_us >= sim->control_lost_until_us[node->place] &&
                       last->until_us >= sim->judged->evidence_since_us;
         is_fresh = is_fresh || stands || last->start_us >= sim->judged->evidence_since_us;
@@ -22,8 +20,8 @@ static bool saw_it_down(const struct sim_node *node, const struct state *state,
 }
 
 /* Invariant 5, by the truth: nodes in enough other regions have had `fall` bad probes in a row that
- * all began after the suspicion, the last one after LEADER and the last TICK. From feature level 4
- * on, the last one may have begun before the TICK if the next result wasn't overdue at the TICK.
+ * all began after the suspicion, the last one after LEADER and the last TICK. The
+ * last one may have begun before the TICK if the next result wasn't overdue at the TICK.
  * With `errors`, a bad probe after `confirm` takes the place of the row. */
 static uint32_t regions_that_saw_it_down(struct sim *sim, const struct state *state,
                                          uint32_t service, uint32_t region, uint64_t suspect_us) {
@@ -35,11 +33,9 @@ static uint32_t regions_that_saw_it_down(struct sim *sim, const struct state *st
             const struct sim_node *node = world_find_node(sim, state->nodes[n].id);
             if (text_equal(node->region, world_regions[r])) {
                 nodes++;
-                down +=
-                    saw_it_down(node, state, &sim->seen[node->place][service][region],
-                                suspect_us) ||
-                    (service == 0 &&
-                     saw_it_down(node, state, &sim->seen_of_set[node->place][region], suspect_us));
+                down += saw_it_down(node, &sim->seen[node->place][service][region], suspect_us) ||
+                        (service == 0 &&
+                         saw_it_down(node, &sim->seen_of_set[node->place][region], suspect_us));
             }
         }
         regions += r != region && down * 2 > nodes;

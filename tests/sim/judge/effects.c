@@ -74,7 +74,7 @@ void judge_latch_debts(struct sim *sim, const struct state *state, uint32_t s) {
                 (struct fence){.epoch = service->debts[i].epoch, .step = service->debts[i].step};
         }
     }
-    if (state->feature_level < 4 || execution->cancelled || service->debt_count == DEBT_MAX) {
+    if (execution->cancelled || service->debt_count == DEBT_MAX) {
         return;
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {

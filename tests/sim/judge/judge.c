@@ -179,8 +179,7 @@ void judge_own_snapshot(struct sim_node *node, const void *bytes, size_t size_by
             abort();
         }
     }
-    size_t head_bytes = state_has(state, FEATURE_CHECKSUMS) ? SNAPSHOT_HEAD_BYTES : 0;
-    codec_hash((const char *)bytes + head_bytes, size_bytes - head_bytes, digest);
+    codec_hash((const char *)bytes + SNAPSHOT_HEAD_BYTES, size_bytes - SNAPSHOT_HEAD_BYTES, digest);
     compare_digests(node, state, digest);
     free(earlier);
 }
@@ -206,17 +205,18 @@ static bool has_only_dns_left(const struct execution *execution) {
     return !others;
 }
 
-/* A move to the active region gives way to a failover; a person's failover only to another. From
- * feature level 5 on, Noctua's failover waits until the users have arrived, and also replaces a
+/* A move to the active region gives way to a failover; a person's failover only to another.
+ * Noctua's failover waits until the users have arrived, and also replaces a
  * switchover that hasn't switched. A person's failover also replaces a move that only prepares, and
  * a switchover whose old region is down. */
 static void note_giving_way(struct judged_service *kept, const struct execution *execution) {
     const struct judged_move *move = &kept->move;
-    bool is_to_active = execution->has_stages && execution->to == move->active;
+    bool is_move = execution_kind_moves(execution->kind);
+    bool is_to_active = is_move && execution->to == move->active;
     bool is_ordered = execution->kind == EXECUTION_FAILOVER && !execution->automatic;
     kept->open.gives_way_to_noctua = is_to_active && !is_ordered;
     kept->open.gives_way_to_person = is_to_active;
-    if (execution->is_ruled) {
+    if (is_move) {
         kept->open.gives_way_to_noctua &= move->users == move->active;
         kept->open.gives_way_to_noctua |= !move->has_evidence && move->is_replaceable;
         kept->open.gives_way_to_person |= !is_ordered && !judged_has_cut_over(execution);

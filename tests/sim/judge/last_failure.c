@@ -494,22 +494,6 @@ static uint32_t prepare_latches(struct sim *sim, struct look *before, uint32_t r
     return count;
 }
 
-/* Below feature level 4, a failover waits for its debts at zones, and so it needs Route 53. At
- * level 3, a failover by the latch doesn't (docs/reference/limits.md). */
-static bool needs_route53(const struct state *state, const struct look *before, uint32_t region) {
-    for (uint32_t s = 0; s < before->service_count && state->feature_level < 4; s++) {
-        const struct service *service = &state->services[s];
-        bool must_move = before->services[s].closed == DUE && before->services[s].active == region;
-        bool by_latch = state->feature_level == 3 && spec_has_latch(&state->spec.services[s]);
-        for (uint32_t i = 0; i < service->debt_count && must_move && !by_latch; i++) {
-            if (debts_target_of(service, i) == DEBT_AT_ZONE) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 void last_failure(struct sim *sim) {
     prepare(sim);
     struct look before = looked;
@@ -528,9 +512,7 @@ void last_failure(struct sim *sim) {
         world_run_until(sim, sim->now_us + sim->options.seed % 5 * SIM_SECOND);
     }
     /* Route 53's control plane dies with its region, so the latches alone move the users. */
-    if (latched > 0 && needs_route53(world_newest_state(sim), &before, region)) {
-        judge_users_excuse(sim, chosen, EXCUSE_OLD_DEBT);
-    } else if (latched > 0) {
+    if (latched > 0) {
         sim->last_failure.by_latch = latched;
         sim->target_dead_until_us = sim->now_us + DOWN_US;
     }

@@ -110,8 +110,8 @@ void judge_ledger_applied(struct sim *sim, const struct state *state, uint32_t s
     bool is_same = kept->began_wall_ms == service->outage.began_wall_ms;
     note_answers(sim, s);
     note_done_steps(kept, &service->execution);
-    if (!is_same && kept->began_wall_ms != 0 && state->feature_level >= USERS_LEVEL &&
-        text_equal(last->service, service->name) && !last->was_released) {
+    if (!is_same && kept->began_wall_ms != 0 && text_equal(last->service, service->name) &&
+        !last->was_released) {
         judge_end_of_outage(sim, state, s, last);
     }
     if (!is_same || kept->active != service->active) {
@@ -120,7 +120,7 @@ void judge_ledger_applied(struct sim *sim, const struct state *state, uint32_t s
                                     .left = kept->active,
                                     .clock_error_ms = kept->clock_error_ms};
         for (uint32_t z = 0; z < sim->zone_count; z++) {
-            kept->zones[z].is_left_behind = is_same && state->feature_level >= USERS_LEVEL;
+            kept->zones[z].is_left_behind = is_same;
         }
         note_answers(sim, s);
     }
@@ -147,8 +147,7 @@ void judge_ledger_look(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     bool is_answered = name_servers_of(sim) == NAME_SERVERS_ANSWER;
     note_answers(sim, s);
-    bool is_served = state->applied_index >= judge_last_index(sim) &&
-                     state->feature_level >= USERS_LEVEL && kept->began_wall_ms != 0 &&
+    bool is_served = state->applied_index >= judge_last_index(sim) && kept->began_wall_ms != 0 &&
                      truth_fine_us(sim, s, kept->active) > sim->truth.memory_us[s] &&
                      !(service->outage.of_errors && execution_is_moving(&service->execution)) &&
                      (is_answered || can_see_records(sim, state, s));

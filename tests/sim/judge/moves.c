@@ -96,7 +96,7 @@ void judge_is_dead(struct sim *sim, const struct state *state, uint32_t s, uint3
 /* --- the users' region --- */
 
 /* An armed latch moves users only between home and its own region. */
-bool judged_moves_users(const struct service *service, const struct step *step) {
+static bool moves_users(const struct service *service, const struct step *step) {
     bool is_taken = step->phase == STEP_ACCEPTED || step->phase == STEP_DONE;
     return step->kind == STEP_DNS && is_taken &&
            (!step_is_latch(step) || (service->armed && service->execution.to <= LATCH_REGION));
@@ -107,10 +107,11 @@ static bool have_users_arrived(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool have = judged_has_switched(execution) && execution_find_step(execution, STEP_DNS) == NULL;
     for (uint32_t i = 0; i < execution->step_count; i++) {
-        have = have || judged_moves_users(service, &execution->steps[i]);
+        have = have || moves_users(service, &execution->steps[i]);
     }
     bool has_succeeded = execution->result == RESULT_DONE || execution->result == RESULT_RELEASED;
-    return execution->to == service->active && (have || (execution->has_stages && has_succeeded));
+    return execution->to == service->active &&
+           (have || (execution_kind_moves(execution->kind) && has_succeeded));
 }
 
 static void note_arrival(struct sim *sim, const struct state *state, uint32_t s) {
@@ -126,7 +127,7 @@ void judge_note_replaced(struct sim *sim, const struct state *state, uint32_t s)
     const struct judged_service *kept = &sim->judged->services[s];
     const struct event *end = judged_find_event(state, EVENT_MOVE_ENDED);
     if (state->services[s].execution.decide_index == state->applied_index &&
-        kept->open_index != 0 && kept->move.has_stages && kept->move.users != kept->move.active &&
+        kept->open_index != 0 && kept->move.is_move && kept->move.users != kept->move.active &&
         end != NULL && (end->value == RESULT_DONE || end->value == RESULT_RELEASED)) {
         note_arrival(sim, state, s);
     }
@@ -135,12 +136,12 @@ void judge_note_replaced(struct sim *sim, const struct state *state, uint32_t s)
 static void note_users(struct sim *sim, const struct state *state, uint32_t s) {
     struct judged_move *move = &sim->judged->services[s].move;
     const struct service *service = &state->services[s];
-    bool follow_switch = !service->execution.has_stages && move->users == move->active;
+    bool follow_switch =
+        !execution_kind_moves(service->execution.kind) && move->users == move->active;
     if (move->users != service->active && (follow_switch || have_users_arrived(service))) {
         note_arrival(sim, state, s);
     }
-    if (state_has(state, FEATURE_RULINGS) && service->adopted &&
-        move->users != move_users_region(service)) {
+    if (service->adopted && move->users != move_users_region(service)) {
         sim_broken(sim, "Noctua knows where it has sent the users (38)", "svc%u: to %s", s + 1,
                    world_regions[move->users]);
     }
@@ -168,24 +169,21 @@ static bool is_replaceable(const struct service *service) {
     bool is_up_to_noctua = execution->automatic
                                ? execution->begun_index != 0
                                : execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;
-    return execution->has_stages && execution_is_open(execution) && is_up_to_noctua &&
-           execution->phase != EXECUTION_CANCELLING &&
+    return execution_kind_moves(execution->kind) && execution_is_open(execution) &&
+           is_up_to_noctua && execution->phase != EXECUTION_CANCELLING &&
            (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0 &&
            execution_find_step(execution, STEP_FORCE) == NULL;
 }
 
-/* A move may be turned until it has switched and the users have arrived. At feature level 4, a move
- * to the active region is never turned, and every automatic move has evidence. */
+/* A move may be turned until it has switched and the users have arrived. */
 void judge_turn(struct sim *sim, const struct state *state, uint32_t s) {
     const struct judged_service *kept = &sim->judged->services[s];
     const struct judged_move *old = &kept->move;
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
     enum service_mode mode = state->spec.services[s].mode;
-    uint32_t home = execution->is_ruled ? old->users : old->active;
-    bool undoes = execution->to == home;
-    bool was_under_way =
-        old->to != home || old->active != home || (execution->is_ruled && !old->has_switched);
+    bool undoes = execution->to == old->users;
+    bool was_under_way = old->to != old->users || old->active != old->users || !old->has_switched;
     /* Only a promotion that readings can disprove is worth repeating. */
     bool may_repeat = old->awaits_databases && (old->has_evidence || old->has_left_dead_region);
     if (!(old->is_replaceable || old->has_lapsed_takeover) || !was_under_way ||
@@ -196,8 +194,7 @@ void judge_turn(struct sim *sim, const struct state *state, uint32_t s) {
                    undoes ? "undone" : "redirected");
     }
     bool needs_evidence = !undoes && execution->to != old->active;
-    if (needs_evidence && !(execution->is_ruled ? old->has_evidence || old->has_left_dead_region
-                                                : kept->open.automatic)) {
+    if (needs_evidence && !old->has_evidence && !old->has_left_dead_region) {
         sim_broken(sim, EVIDENCE, "%s: no failure was confirmed, and epoch %llu leads to %s",
                    service->name, (unsigned long long)execution->epoch,
                    world_regions[execution->to]);
@@ -215,7 +212,7 @@ static void judge_end_of_move(struct sim *sim, const struct state *state, uint32
     const struct judged_move *old = &sim->judged->services[s].move;
     const struct service *service = &state->services[s];
     if (!old->is_replaceable || judged_may_have_promoted(service) || old->to == old->active ||
-        (service->execution.is_ruled && old->users != old->active)) {
+        old->users != old->active) {
         sim_broken(sim, ENDED, "%s: the %s %s to %s was ended", service->name,
                    service->execution.automatic ? "automatic" : "ordered",
                    execution_kind_text(service->execution.kind), world_regions[old->to]);
@@ -228,12 +225,13 @@ void judge_note_move(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
     bool is_open = execution_is_open(execution);
+    bool is_move = execution_kind_moves(execution->kind);
     if (execution->decide_index == state->applied_index && !judged_is_turn(execution)) {
         move->has_evidence = execution->automatic && execution->kind == EXECUTION_FAILOVER;
     } else if (execution->decide_index == state->applied_index && move->has_left_dead_region) {
         move->has_evidence |= execution->to != move->users && execution->to != move->active;
     }
-    if (kept->open_index == execution->decide_index && !is_open && execution->has_stages &&
+    if (kept->open_index == execution->decide_index && !is_open && is_move &&
         execution->withdrawn) {
         judge_end_of_move(sim, state, s);
     }
@@ -244,11 +242,11 @@ void judge_note_move(struct sim *sim, const struct state *state, uint32_t s) {
                                  standing_of(state, s, move->users) == STANDING_DEAD;
     move->is_replaceable = is_replaceable(service);
     move->has_lapsed_takeover =
-        execution->is_ruled && execution->result == RESULT_LAPSED && service->half_moved;
+        is_move && execution->result == RESULT_LAPSED && service->half_moved;
     move->has_switched = judged_has_switched(execution);
     const struct step *proof = execution_find_step(execution, STEP_WRITABLE);
     move->awaits_databases = is_open && proof != NULL && proof->phase == STEP_INTENDED;
-    move->has_stages = execution->has_stages;
+    move->is_move = is_move;
     move->to = execution->to;
     move->active = service->active;
     if (service->adopted && is_voted(state, s, move->users, says_alive)) {

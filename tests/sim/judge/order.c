@@ -111,7 +111,8 @@ void judge_debts(struct sim *sim, const struct state *state, uint32_t s) {
     const struct service *service = &state->services[s];
     const struct execution *execution = &service->execution;
     bool *has_open_request = &sim->judged->services[s].has_open_request;
-    bool is_new = execution->decide_index == state->applied_index && execution->has_stages;
+    bool is_new =
+        execution->decide_index == state->applied_index && execution_kind_moves(execution->kind);
     if (is_new && *has_open_request && service->debt_count == 0) {
         sim_broken(sim, "an execution is never lost (16)", "svc%u: a sent step has left no debt",
                    s + 1);

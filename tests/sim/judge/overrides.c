@@ -130,8 +130,7 @@ static void enter_run(struct judged *judged, const struct state *state,
                       state->services[s].unfenced;
     if (command->kind == COMMAND_RUN && strays != 0 &&
         !execution_is_moving(&state->services[s].execution) &&
-        text_equal(run->runbook, spec->before_switch) && state_has(state, FEATURE_MENDING_HOLDS) &&
-        judged->override_count < OVERRIDE_MAX) {
+        text_equal(run->runbook, spec->before_switch) && judged->override_count < OVERRIDE_MAX) {
         veto.until_ms = (command->wall_ms > state->time_ms ? command->wall_ms : state->time_ms) +
                         spec->runbooks[spec_find_runbook(spec, run->runbook)].timeout_ms;
     }
@@ -214,9 +213,9 @@ void judge_overrides(const struct sim_node *node, const struct state *state) {
 
 bool judged_is_forbidden(const struct judged *judged, const struct state *state,
                          const struct service *service) {
-    bool is_ruled_turn = service->execution.is_ruled && judged_is_turn(&service->execution);
+    bool is_turn = judged_is_turn(&service->execution);
     uint32_t left =
-        is_ruled_turn ? judged->services[service - state->services].move.users : service->active;
+        is_turn ? judged->services[service - state->services].move.users : service->active;
     for (uint32_t i = 0; i < judged->override_count; i++) {
         const struct override *held = &judged->overrides[i];
         const char *from = state->spec.regions[left].name;

@@ -1,6 +1,4 @@
 /* Invariant 9, by the judge's own book of automatic moves and committed time. */
-#include <string.h>
-
 #include "core/policy.h"
 #include "core/promise.h"
 #include "private.h"
@@ -41,14 +39,10 @@ bool judged_may_have_promoted(const struct service *service) {
     return service->half_moved || service->promoted_away || has_sent_promotion(&service->execution);
 }
 
-/* At feature level 1, people's moves start `cooldown` too. */
 bool judged_is_cooling(const struct judged *judged, const struct state *state, uint32_t s) {
-    const struct judged_pace *pace = &judged->services[s].pace;
-    uint64_t end_ms = state->feature_level < 2 ? pace->end_ms : pace->cooled_ms;
-    bool untimed = state->feature_level < 2 && pace->end_untimed;
-    end_ms = pace->only_raises ? state->time_ms : end_ms;
-    return untimed ||
-           (end_ms != 0 && state->time_ms < end_ms + state->spec.services[s].policy.cooldown_ms);
+    uint64_t cooled_ms = judged->services[s].pace.cooled_ms;
+    return cooled_ms != 0 &&
+           state->time_ms < cooled_ms + state->spec.services[s].policy.cooldown_ms;
 }
 
 static uint32_t count_within(const uint64_t times_ms[MOVE_END_KEPT_MAX], uint64_t window_ms,
@@ -96,20 +90,17 @@ static bool may_be_exempt(const struct sim *sim, uint32_t s) {
            (!kept->pace.has_answered || sim->options.has_random_rule);
 }
 
-/* A turn belongs to the move whose place it takes. At feature level 4, a second redirection is a
- * new move for `max_moves`. */
+/* A turn belongs to the move whose place it takes. */
 void judge_pace(struct sim *sim, const struct state *state, uint32_t s) {
     struct judged_pace *pace = &sim->judged->services[s].pace;
     const struct execution *execution = &state->services[s].execution;
     bool is_turn = judged_is_turn(execution);
-    bool redirects_again =
-        !execution->is_ruled && execution->turn == TURN_REDIRECT && pace->is_redirection;
     if (execution->turn != TURN_UNDO && judged_is_bounded(sim->judged, state, s)) {
         sim_broken(sim, FRUITLESS_BOUND, "svc%u tries %s after two of them", s + 1,
                    world_regions[execution->to]);
     }
     if (!is_turn) {
-        pace->is_exempt = execution->is_ruled && may_be_exempt(sim, s) &&
+        pace->is_exempt = execution_kind_moves(execution->kind) && may_be_exempt(sim, s) &&
                           (judged_is_cooling(sim->judged, state, s) ||
                            judged_has_used_moves(sim->judged, state, s));
     }
@@ -119,7 +110,7 @@ void judge_pace(struct sim *sim, const struct state *state, uint32_t s) {
     if (!is_turn && judged_is_cooling(sim->judged, state, s)) {
         sim_broken(sim, "cooldown (9)", "svc%u was decided too soon after its last move", s + 1);
     }
-    if ((!is_turn || redirects_again) && judged_has_used_moves(sim->judged, state, s)) {
+    if (!is_turn && judged_has_used_moves(sim->judged, state, s)) {
         sim_broken(sim, "moves a window (9)", "svc%u has made as many as `max_moves` allows",
                    s + 1);
     }
@@ -142,57 +133,7 @@ static void note_window(struct judged_pace *pace, const struct state *state, uin
     if (pace->is_suspected && !suspect->open && by_votes) {
         pace->false_alarms_ms[pace->false_alarm_count++ % MOVE_END_KEPT_MAX] = now_ms(state);
     }
-    bool is_confirmed = suspect->note != NOTE_NONE && state_has(state, FEATURE_TRUE_ALARMS);
-    pace->is_suspected = suspect->open && !suspect->of_errors && !is_confirmed;
-}
-
-/* Below feature level 4, a move counts and starts `cooldown` at its end. */
-static void note_old_move(struct judged_pace *pace, const struct state *state,
-                          const struct execution *execution, bool has_ended) {
-    if (has_ended && !execution->withdrawn) {
-        /* By the clocks at DECIDE or since; a person's move may end long after the last TICK. */
-        pace->end_untimed = !execution->automatic && state->tick_index < execution->decide_index;
-        pace->end_ms = state->time_ms;
-        if (execution->automatic) {
-            count_move(pace, state);
-            pace->cooled_ms = state->time_ms;
-        }
-    } else if (pace->end_untimed && state->tick_index == state->applied_index) {
-        pace->end_untimed = false;
-        pace->end_ms = state->time_ms;
-    }
-}
-
-/* At feature level 4, a move counts when its cut-over begins. Once users have been moved, each
- * further change of records or latch starts `cooldown` anew. That includes a change that is sent
- * again within one attempt, because Route 53 has forgotten it. */
-static void note_level4_move(struct judged_pace *pace, const struct state *state,
-                             const struct service *service, bool has_ended) {
-    const struct execution *execution = &service->execution;
-    bool has_cut_over = false;
-    bool has_moved_users = false;
-    bool has_changed = false;
-    for (uint32_t i = 0; i < execution->step_count; i++) {
-        const struct step *step = &execution->steps[i];
-        bool is_taken = step->phase == STEP_ACCEPTED || step->phase == STEP_DONE;
-        has_cut_over = has_cut_over || (judged_is_of_cut_over(step->kind) && judged_is_begun(step));
-        uint64_t change = 0;
-        if (step->kind == STEP_DNS && is_taken) {
-            has_moved_users |= judged_moves_users(service, step);
-            change = judged_mix(JUDGED_HASH_START, step->change_id, strlen(step->change_id)) +
-                     step->phase;
-            has_changed |= change != pace->changes[i];
-        }
-        pace->changes[i] = change;
-    }
-    if (pace->is_automatic && has_cut_over && !pace->is_counted) {
-        pace->is_counted = true;
-        count_move(pace, state);
-    }
-    bool redirects = has_moved_users && has_changed;
-    if (pace->may_cool && (redirects || (has_ended && !execution->withdrawn))) {
-        pace->cooled_ms = state->time_ms;
-    }
+    pace->is_suspected = suspect->open && !suspect->of_errors && suspect->note == NOTE_NONE;
 }
 
 static bool has_written_latch(const struct execution *execution) {
@@ -203,15 +144,13 @@ static bool has_written_latch(const struct execution *execution) {
     return has;
 }
 
-/* From feature level 5 on, an automatic move counts, and starts `cooldown`, when it moves the
- * users.
- */
+/* An automatic move counts, and starts `cooldown`, when it moves the users. */
 void judge_pace_arrival(struct sim *sim, const struct state *state, uint32_t s) {
     struct judged_pace *pace = &sim->judged->services[s].pace;
     pace->arrived_us = sim->now_us;
     pace->has_answered = pace->may_be_fruitless = false;
     pace->is_by_latch = has_written_latch(&state->services[s].execution);
-    if (!pace->is_ruled) {
+    if (!pace->is_move) {
         return;
     }
     pace->was_exempt = pace->is_automatic && pace->is_exempt;
@@ -269,10 +208,8 @@ static void note_cut_over(struct judged_pace *pace, const struct state *state, u
         !execution->withdrawn && !execution_is_open(execution)) {
         pace->cooled_ms = now_ms(state);
     }
-    bool is_drill =
-        execution->kind == EXECUTION_SWITCHOVER && state_has(state, FEATURE_UNCOUNTED_DRILLS);
     pace->may_be_fruitless =
-        !is_drill &&
+        execution->kind != EXECUTION_SWITCHOVER &&
         !only_awaits_lease(state, execution, state->spec.services[s].policy.lease_ms) &&
         execution->to != users && !has_succeeded && (!execution->cancelled || execution->withdrawn);
     if (pace->may_be_fruitless && !execution_is_open(execution)) {
@@ -283,33 +220,17 @@ static void note_cut_over(struct judged_pace *pace, const struct state *state, u
 /* Another execution has come, perhaps in the place of an open one. */
 static void note_next(struct judged_pace *pace, const struct state *state,
                       const struct execution *execution) {
-    bool was_old_move = pace->is_open && pace->is_automatic && !pace->has_stages;
-    if (was_old_move) {
-        pace->end_ms = state->time_ms;
-        count_move(pace, state);
-        pace->cooled_ms = state->time_ms;
-    }
     if (pace->may_be_fruitless) {
         note_fruitless(pace, state);
     }
     pace->is_exempt = pace->is_exempt && execution->automatic;
-    bool continues =
-        execution->turn == TURN_UNDO || (execution->turn == TURN_REDIRECT && !pace->is_redirection);
-    pace->is_counted = continues && (pace->is_counted || !pace->is_automatic);
-    pace->is_redirection = execution->turn == TURN_REDIRECT;
     pace->index = execution->decide_index;
-    pace->is_ruled = execution->is_ruled;
-    pace->has_stages = state->feature_level >= USERS_LEVEL;
-    memset(pace->changes, 0, sizeof pace->changes);
+    pace->is_move = execution_kind_moves(execution->kind);
     pace->is_open = false;
 }
 
-/* The gates must not hold more than the book says either. For moves below feature level 4, the book
- * has only the least that they count. */
+/* The gates must not hold more than the book says either. */
 void judge_gates_of_pace(struct sim *sim, const struct state *state, uint32_t s) {
-    if (sim->oldest_level < USERS_LEVEL) {
-        return;
-    }
     if (state->time_ms < policy_cooldown_end_ms(state, s) &&
         !judged_is_cooling(sim->judged, state, s)) {
         sim_broken(sim, "cooldown (9)", "svc%u is held, although no move has started it", s + 1);
@@ -324,27 +245,16 @@ void judge_gates_of_pace(struct sim *sim, const struct state *state, uint32_t s)
 void judge_note_pace(struct sim *sim, const struct state *state, uint32_t s,
                      const struct command *command) {
     struct judged_pace *pace = &sim->judged->services[s].pace;
-    const struct service *service = &state->services[s];
-    const struct execution *execution = &service->execution;
+    const struct execution *execution = &state->services[s].execution;
     bool moves = execution_kind_moves(execution->kind) && execution->begun_index != 0;
     note_window(pace, state, s, command);
     if (execution->decide_index != pace->index) {
         note_next(pace, state, execution);
     }
-    bool has_ended = moves && pace->is_open && !execution_is_open(execution);
     bool goes_on = pace->is_open || execution_is_open(execution);
     pace->is_open = execution_is_open(execution);
     pace->is_automatic = moves && execution->automatic;
-    pace->may_cool = pace->is_automatic && execution->turn != TURN_UNDO;
-    if (execution->is_ruled) {
-        if (goes_on) {
-            note_cut_over(pace, state, s, sim->judged->services[s].move.users);
-        }
-    } else if (pace->has_stages) {
-        note_level4_move(pace, state, service, has_ended);
-    } else {
-        note_old_move(pace, state, execution, has_ended);
+    if (execution_kind_moves(execution->kind) && goes_on) {
+        note_cut_over(pace, state, s, sim->judged->services[s].move.users);
     }
-    pace->only_raises = pace->may_cool && !pace->has_stages && service->active == execution->to &&
-                        judged_yielding(execution) == YIELDS_TO_ALL;
 }

@@ -148,8 +148,7 @@ static void receive(struct sim_pages *pages, const struct sim_node *node, const 
     struct sim *sim = pages->sim;
     struct received *received = find(pages, text_of(body, "key"));
     bool begins = text_equal(text_of(body, "action"), "trigger");
-    bool is_old_key = sim->oldest_level < 3 && text_of(body, "service")[0] == '\0';
-    if (received == NULL && !begins && !is_old_key) {
+    if (received == NULL && !begins) {
         sim_broken(sim, "no end of an alarm that never began", "%s ends %s", node->name,
                    text_of(body, "key"));
     }
@@ -308,7 +307,7 @@ static void note_heirs(struct sim *sim, struct received *received, const struct 
         return;
     }
     received->lister = leader;
-    if (sim->oldest_level < 3 || sim->now_us - received->begun_us < LISTED_US) {
+    if (sim->now_us - received->begun_us < LISTED_US) {
         return;
     }
     for (uint32_t n = 0; n < sim->node_count; n++) {
@@ -320,7 +319,7 @@ static void note_heirs(struct sim *sim, struct received *received, const struct 
 }
 
 /* Limits (docs/reference/alarms.md): an alarm stays open while every node that knows of it is down,
- * or can't reach the receiver; and a leader tells nodes of an older version nothing. */
+ * or can't reach the receiver. */
 static bool may_stay_open(const struct sim *sim, const struct received *received) {
     bool can_end = false;
     for (uint32_t n = 0; n < sim->node_count; n++) {
@@ -333,8 +332,7 @@ static bool may_stay_open(const struct sim *sim, const struct received *received
         bool can_send = node->wanted && !node->has_lost_storage && pages_are_reached(node);
         can_end = can_end || ((is_sender || is_heir) && can_send);
     }
-    return !can_end || pages_is_held(sim, received->service, received->alarm) ||
-           (sim->oldest_level < 3 && alarm_judge(received->alarm) == ALARM_BY_LEADER);
+    return !can_end || pages_is_held(sim, received->service, received->alarm);
 }
 
 /* The leader reads a service's targets again only after its move, and only if they answer. */

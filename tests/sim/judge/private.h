@@ -148,17 +148,10 @@ struct judged_pace {
     uint64_t false_alarms_ms[MOVE_END_KEPT_MAX]; /* a ring */
     uint32_t count, false_alarm_count;
     uint64_t cooled_ms; /* from which `cooldown` counts; 0: never */
-    /* At feature level 1, the end of anybody's move starts `cooldown`: */
-    uint64_t end_ms;
-    bool end_untimed;
-    bool is_suspected; /* of being down */
+    bool is_suspected;  /* of being down */
     /* The last execution, as the last command left it: */
     uint64_t index;
-    uint64_t changes[STEP_MAX]; /* of each step, a hash of the change that its target took last */
-    bool is_open, is_automatic, has_stages, is_ruled, is_redirection, is_counted;
-    bool may_cool;    /* it is automatic, and no undo */
-    bool only_raises; /* an older move whose cooldown starts when the next one comes */
-    /* From feature level 5 on: */
+    bool is_open, is_automatic, is_move;
     uint64_t fruitless_ms[2]; /* when the last fruitless cut-overs ended, newest first; 0: never */
     bool may_be_fruitless;    /* the open move has begun its cut-over, and hasn't moved the users */
     bool is_exempt;           /* it, or the move that it replaces, was decided beyond the bounds */
@@ -174,7 +167,7 @@ struct judged_move {
     uint32_t active, to;
     bool has_evidence;         /* DECIDE began it, or a move that it replaces */
     bool has_left_dead_region; /* it has switched, and the users' region is dead */
-    bool is_replaceable, has_switched, has_stages;
+    bool is_replaceable, has_switched, is_move;
     bool awaits_databases;    /* its step `writable` is open */
     bool has_lapsed_takeover; /* it replaced another move, and then lapsed */
 };
@@ -247,7 +240,7 @@ struct judged_run {
     char id[EID_SIZE];         /* likewise */
     char runbook[NAME_SIZE];
     bool has_failed;   /* likewise: its leader has said so */
-    bool may_give_way; /* it waits for a person, at feature level 3 */
+    bool may_give_way; /* it waits for a person */
     bool ended;
 };
 
@@ -270,7 +263,7 @@ struct judged {
     struct eids raised, lowered;                       /* of capacity: steps that have an ATTEMPT */
     struct judged_run runs[RUN_MAX];                   /* by place in the state */
     uint64_t slots_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* dealt with last; 0: none */
-    uint64_t begun_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* the last that began a run, at level 3 */
+    uint64_t begun_ms[WORLD_SERVICE_MAX][RUNBOOK_MAX]; /* the last that began a run */
     uint64_t slots_begun, slots_missed;
     /* What a majority of the members' clocks has shown, and that of the previous members. */
     struct {
@@ -343,7 +336,6 @@ void judge_turn(struct sim *sim, const struct state *state, uint32_t service);
 /* An attempt at records or the latch has just been committed. */
 void judge_records_attempt(struct sim *sim, const struct state *state, uint32_t service);
 /* Whether the step has sent the users to the execution's destination. */
-bool judged_moves_users(const struct service *service, const struct step *step);
 /* Noctua has just done what needs a dead region. */
 void judge_is_dead(struct sim *sim, const struct state *state, uint32_t service, uint32_t region,
                    const char *action);

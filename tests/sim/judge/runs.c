@@ -137,10 +137,9 @@ static const char *region_of(const struct state *state, const struct run *run) {
 }
 
 /* An unknown step counts as failed in a run that waits for nobody: one that began by itself, unless
- * it stands before the switch of a switchover, or of an undo at feature level 4. */
+ * it stands before the switch of a switchover. */
 static bool is_behind(const struct run *run, const struct run_step *step) {
-    bool waits_for_nobody = run->scheduled && (run->epoch == 0 || run->never_asks ||
-                                               (run->of_failover && !run->of_undo));
+    bool waits_for_nobody = run->scheduled && (run->epoch == 0 || run->never_asks);
     bool has_failed =
         step->phase == RUN_STEP_FAILED || (step->phase == RUN_STEP_UNKNOWN && waits_for_nobody);
     return step->phase == RUN_STEP_DONE || step->phase == RUN_STEP_SKIPPED ||
@@ -348,7 +347,7 @@ static void judge_run(struct sim *sim, const struct state *state, const struct c
     kept->has_failed = kept->has_failed || (by_leader && step->phase == RUN_STEP_FAILED);
     kept->step = run->step;
     kept->phase = step->phase;
-    kept->may_give_way = state->feature_level >= 3 && run_waits_for_person(run);
+    kept->may_give_way = run_waits_for_person(run);
     kept->ended = !run_is_open(run);
 }
 

@@ -285,8 +285,7 @@ void judge_set_switch(struct sim *sim, const struct state *state, uint32_t s) {
     const struct judged_service *kept = &sim->judged->services[s];
     const struct execution *execution = &state->services[s].execution;
     bool checks = state->spec.services[s].mongo.write_check[0] != '\0';
-    if (state->feature_level >= 3 && !execution->automatic &&
-        execution->gates[GATE_MONGO_DATA].result == GATE_SKIPPED) {
+    if (!execution->automatic && execution->gates[GATE_MONGO_DATA].result == GATE_SKIPPED) {
         return;
     }
     for (uint32_t i = 0; i < execution->step_count && sim->set != NULL; i++) {

@@ -89,10 +89,7 @@ static void judge_slot(struct sim *sim, const struct state *state, const struct 
         &state->spec.services[state_find_service(state, c->service)];
     const struct spec_runbook *runbook = &service->runbooks[spec_find_runbook(service, c->runbook)];
     /* Clocks that were far ahead may have dealt with times to come: then it counts anew. */
-    bool begins = *slot_ms == 0 || *slot_ms > c->slot_ms + DAY_MS;
-    if (state->feature_level >= 3) {
-        begins = *slot_ms == 0 || *slot_ms > c->slot_ms || c->slot_ms == *begun_ms;
-    }
+    bool begins = *slot_ms == 0 || *slot_ms > c->slot_ms || c->slot_ms == *begun_ms;
     if ((c->slot_ms <= *slot_ms && !begins) ||
         (c->choice == SLOT_BEGUN && c->slot_ms == *begun_ms)) {
         sim_broken(sim, "each slot begins one run (29)", "%s of %llu came again", c->runbook,
@@ -118,7 +115,7 @@ static void judge_slot(struct sim *sim, const struct state *state, const struct 
                    (unsigned long long)c->slot_ms);
     }
     *slot_ms = c->slot_ms;
-    *begun_ms = c->choice == SLOT_BEGUN && state->feature_level >= 3 ? c->slot_ms : *begun_ms;
+    *begun_ms = c->choice == SLOT_BEGUN ? c->slot_ms : *begun_ms;
 }
 
 void judge_slots(struct sim *sim, const struct state *state, const struct command *command) {
@@ -176,7 +173,7 @@ bool judge_slots_are_dealt_with(const struct sim *sim, const struct state *state
             const struct spec_runbook *runbook = &service->runbooks[i];
             uint64_t due_ms = schedule_last_ms(&runbook->schedule, true_ms(sim) - DEALT_WITHIN_MS);
             uint64_t slot_ms = state->services[s].records[i].slot_ms;
-            if (state->feature_level >= 3 && slot_ms > true_ms(sim) + DEALT_WITHIN_MS &&
+            if (slot_ms > true_ms(sim) + DEALT_WITHIN_MS &&
                 service_is_managed(&state->services[s])) {
                 (void)error_set(why, ERROR_UNAVAILABLE,
                                 "clocks stop no schedule (29): %s waits until %llu", runbook->name,

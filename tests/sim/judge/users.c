@@ -274,17 +274,15 @@ static bool awaits_provider(const struct look *look) {
     return needs_it && look->sim->truth.provider_failed_us == look->sim->now_us;
 }
 
-/* Users outside the active region need a person, unless a move is bringing them there. The rules
- * below feature level 5 have dead ends of their own, so there it is enough that people are paged.
- */
+/* Users outside the active region need a person, unless a move is bringing them there. So does a
+ * half-moved service whose last operation was no move. */
 static bool is_hindered(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     bool moves = execution_is_open(execution) && execution_kind_moves(execution->kind);
-    bool is_ruled = state_has(look->state, FEATURE_RULINGS) &&
-                    (execution->is_ruled || !(moves || look->service->half_moved));
+    bool is_left_halfway = look->service->half_moved && !execution_kind_moves(execution->kind);
     bool is_other_work = execution_is_moving(execution) && !moves;
     return is_gate_closed(look) || is_given_time(look) || is_other_work || awaits_provider(look) ||
-           !is_ruled ||
+           is_left_halfway ||
            ((!moves || has_lost_records(execution)) && look->region != look->service->active);
 }
 
@@ -464,7 +462,7 @@ static void judge_store(const struct look *look) {
     bool is_paged = is_wrong && (pages_about(sim->pages, service->name, sim->now_us) & alarms) != 0;
     bool moves = execution_is_moving(&service->execution) &&
                  execution_kind_moves(service->execution.kind) &&
-                 !(service->execution.is_ruled && judged_has_switched(&service->execution));
+                 !judged_has_switched(&service->execution);
     sim->users.counts.sights[SIGHT_STORE_PAGED] += is_paged && !look->kept->is_store_paged;
     look->kept->is_store_paged = is_paged;
     /* No node can read the active region's store then. Invariant 30 demands a page anyway. */
@@ -532,10 +530,6 @@ static struct look look_at(struct sim *sim, const struct state *state, uint32_t 
     return look;
 }
 
-static bool is_judged(const struct state *state, uint32_t s) {
-    return state->feature_level >= USERS_LEVEL && service_is_managed(&state->services[s]);
-}
-
 static void look_at_service(struct sim *sim, const struct state *state, uint32_t s,
                             uint64_t look_us) {
     struct look look = look_at(sim, state, s);
@@ -547,12 +541,12 @@ static void look_at_service(struct sim *sim, const struct state *state, uint32_t
         kept->progress = digest_progress(&look);
         kept->progress_us = sim->now_us;
     }
-    if (is_judged(state, s)) {
+    if (service_is_managed(&state->services[s])) {
         judge_store(&look);
     } else {
         kept->store_us = sim->now_us;
     }
-    if (!is_judged(state, s) || look.lack == LACKS_NOTHING) {
+    if (!service_is_managed(&state->services[s]) || look.lack == LACKS_NOTHING) {
         if (kept->unserved_us != 0) {
             sim_say(sim, "users", "of svc%u are served, or not Noctua's", s + 1);
         }
@@ -625,7 +619,7 @@ bool judge_users_are_settled(struct sim *sim) {
     const struct state *state = world_newest_state(sim);
     for (uint32_t s = 0; state != NULL && s < state->spec.service_count; s++) {
         struct look look = look_at(sim, state, s);
-        if (is_judged(state, s) && !is_settled(&look)) {
+        if (service_is_managed(&state->services[s]) && !is_settled(&look)) {
             return false;
         }
     }

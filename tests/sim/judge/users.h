@@ -1,5 +1,5 @@
-/* The judge for users. It watches every world while the group is at feature level 4 or above, by
- * the world's true state (truth.h). README.md has its four rules.
+/* The judge for users. It watches every world by the world's true state (truth.h).
+ * README.md has its four rules.
  *
  *   users.c        rules 2 and 3: what users lack for too long, and which limits excuse that
  *   users_moves.c  rules 1 and 4: what Noctua does to users
@@ -11,7 +11,6 @@
 #include "core/state.h"
 #include "judge.h"
 
-#define USERS_LEVEL 4
 #define NOT_EDITED (NONE_INDEX - 1)
 
 /* X(NAME, "word"): the limits in docs/reference/limits.md that the judge accepts. */
@@ -29,7 +28,6 @@
     X(SPLIT_CONFIG, "split-config")                                                                \
     X(PRIMARY_TAKEN, "primary-taken-back")                                                         \
     X(OLD_SIDE, "followed-old-side")                                                               \
-    X(OLD_DEBT, "old-level-debt")                                                                  \
     X(SLOW_MEMBERS, "slow-members")
 
 enum users_excuse {
@@ -65,9 +63,8 @@ struct users_counts {
 
 /* A service's open or last execution, as the last command left it. */
 struct users_move {
-    uint64_t index; /* of the entry that opened it */
+    uint64_t index; /* of the entry that opened it; 0: the judge has seen none */
     uint64_t opened_us;
-    bool is_judged; /* it was opened at feature level 4 or above */
     bool is_open, has_switched;
     uint64_t begun;                 /* bits of its steps */
     uint32_t attempts[STEP_MAX];    /* of its steps */

@@ -137,8 +137,7 @@ static void judge_time_of_run(const struct moment *m, uint64_t look_us) {
     const struct run *run = judged_find_run_of_move(m->state, m->s);
     bool is_held = run != NULL && is_paused(m) && run->steps[run->step].phase == RUN_STEP_WAITING;
     m->move->held_us += is_held ? look_us : 0;
-    if (run != NULL && run->phase == RUN_ASKS && m->execution->is_ruled &&
-        m->execution->kind == EXECUTION_FAILOVER) {
+    if (run != NULL && run->phase == RUN_ASKS && m->execution->kind == EXECUTION_FAILOVER) {
         sim_broken(m->sim, TIMED, "svc%u: run %llu of a failover waits for a person", m->s + 1,
                    (unsigned long long)run->number);
     }
@@ -187,7 +186,7 @@ void judge_users_run_lapsed(struct sim *sim, const struct state *state, const st
     uint64_t worked_us = sim->now_us - m.move->run_begun_us - m.move->held_us;
     bool are_clocks_right = sim->counts[SIM_CLOCK_JUMP] == 0 ||
                             truth_observed_us(sim, NONE_INDEX) > sim->now_us - m.move->run_begun_us;
-    if (m.move->is_judged && are_clocks_right &&
+    if (m.move->index != 0 && are_clocks_right &&
         worked_us + 2 * LOOK_SLACK_US + 20 * sim->disk_most_us < run->timeout_ms * 995 &&
         m.move->held_us > 0) {
         sim_broken(sim, TIMED, "%s: run %llu is timed out after %.0f s of work and %.0f s of pause",
@@ -216,7 +215,7 @@ void judge_users_run_step(struct sim *sim, const struct state *state, const stru
                    run->service, (unsigned long long)run->number, run->from, run->to);
     }
     struct moment m = moment_of(sim, state, state_find_service(state, run->service));
-    if (run->epoch != 0 && m.move->is_judged && is_paused(&m)) {
+    if (run->epoch != 0 && m.move->index != 0 && is_paused(&m)) {
         sim_broken(sim, HELD, "%s: step %u of run %llu starts under a pause", run->service,
                    run->step + 1, (unsigned long long)run->number);
     }
@@ -226,7 +225,7 @@ void judge_users_overlap(struct sim_node *node, uint32_t service, const char *id
                          uint64_t since_us) {
     struct sim *sim = node->sim;
     const struct state *state = world_newest_state(sim);
-    bool is_judged = sim->users.services[service].move.is_judged || sim->options.of_night;
+    bool is_judged = sim->users.services[service].move.index != 0 || sim->options.of_night;
     if (!sim->stores[service].exists || !is_judged) {
         return;
     }
@@ -345,7 +344,7 @@ static void judge_idle_step(const struct moment *m, uint64_t look_us) {
 static void judge_kept_lease(const struct moment *m, uint64_t look_us) {
     const struct service *service = &m->state->services[m->s];
     const struct step *lease = execution_find_step(m->execution, STEP_LEASE);
-    bool is_withheld = m->execution->is_ruled && lease != NULL && lease->phase == STEP_WAITING &&
+    bool is_withheld = lease != NULL && lease->phase == STEP_WAITING &&
                        m->state->spec.services[m->s].policy.lease_ms > 0 &&
                        !service->promoted_away &&
                        truth_down_us(m->sim, m->s, service->active) == 0 &&
@@ -431,10 +430,8 @@ static void judge_opening(const struct moment *m) {
     const struct execution *execution = m->execution;
     uint64_t *sights = m->sim->users.counts.sights;
     sights[SIGHT_GAVE_WAY] += m->move->is_open && m->move->has_switched;
-    *m->move = (struct users_move){.index = execution->decide_index,
-                                   .opened_us = m->sim->now_us,
-                                   .is_judged = m->state->feature_level >= USERS_LEVEL};
-    if (!m->move->is_judged || !execution->automatic) {
+    *m->move = (struct users_move){.index = execution->decide_index, .opened_us = m->sim->now_us};
+    if (!execution->automatic) {
         return;
     }
     truth_look(m->sim, m->state);
@@ -494,7 +491,7 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
     }
     bool moves = execution_kind_moves(m.execution->kind);
     bool is_open = moves && execution_is_open(m.execution);
-    if (m.move->is_judged && moves) {
+    if (moves) {
         judge_steps(&m);
         if (m.move->is_open && !is_open && m.execution->withdrawn) {
             note_given_up(&m, SIGHT_ENDED);
@@ -505,8 +502,7 @@ void judge_users_applied(struct sim *sim, const struct state *state, uint32_t s)
     m.move->has_switched = moves && judged_has_switched(m.execution);
     bool is_halfway =
         service->half_moved || service->promoted_away || m.execution->phase == EXECUTION_CANCELLING;
-    kept->is_left_to_people =
-        is_halfway && (kept->is_left_to_people || !m.move->is_judged || is_given_up(m.execution));
+    kept->is_left_to_people = is_halfway && (kept->is_left_to_people || is_given_up(m.execution));
 }
 
 void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32_t s,
@@ -514,10 +510,10 @@ void judge_users_look_at_move(struct sim *sim, const struct state *state, uint32
     struct moment m = moment_of(sim, state, s);
     note_votes(&m);
     note_records(&m);
-    if (m.move->is_judged && execution_is_open(m.execution)) {
+    if (m.move->index != 0 && execution_is_open(m.execution)) {
         judge_idle_step(&m, look_us);
     }
-    if (m.move->is_judged && m.move->is_open) {
+    if (m.move->is_open) {
         judge_kept_lease(&m, look_us);
         judge_idle_run(&m, look_us);
         judge_time_of_run(&m, look_us);

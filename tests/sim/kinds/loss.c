@@ -34,7 +34,6 @@ void loss_draw(struct sim *sim) {
         sim->every_us[need_spares[i]] = 0;
     }
     sim->node_count = SIM_NODE_MAX;
-    sim->oldest_level = sim->oldest_level < USERS_LEVEL ? USERS_LEVEL : sim->oldest_level;
     sim->lease_ms = sim->lease_ms > 0 && one_in(sim, 2) ? LONG_LEASE_MS : sim->lease_ms;
 }
 

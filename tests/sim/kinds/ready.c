@@ -269,7 +269,7 @@ static void await_moves(struct sim *sim, const struct asking *before, uint32_t l
 void ready_adopt(struct sim *sim) {
     people_first_spec(sim);
     world_run_until(sim, sim->now_us + ROUND_US);
-    people_first_spec(sim); /* the feature level has risen meanwhile */
+    people_first_spec(sim); /* the first may have found no leader */
     world_run_until(sim, sim->now_us + ROUND_US);
     people_tidy(sim);
     world_run_until(sim, sim->now_us + 2 * ROUND_US);

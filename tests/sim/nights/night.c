@@ -29,8 +29,7 @@ static void draw_features(struct sim *sim) {
 /* The defaults for `cooldown` and `max_moves`; all else is quicker, to save processor time. */
 static void draw_settings(struct sim *sim) {
     static const uint64_t confirms_ms[] = {4000, 6000, 10000};
-    uint32_t real_level = FEATURE_LEVEL_NEWEST - 1; /* the newest one is only played: versions.c */
-    sim->oldest_level = sim->options.level != 0 ? sim->options.level : real_level;
+    sim->oldest_level = sim->options.level != 0 ? sim->options.level : FEATURE_LEVEL_OF_PRODUCT;
     sim->options.without_standings = true;
     sim->node_count = sim->member_count;
     sim->usual = sim->options.has_on_call && sim->options.seed % 3 == 0 ? MODE_ADVISE : MODE_AUTO;
@@ -85,7 +84,7 @@ void night_fill_spec(const struct sim *sim, struct spec_service *service) {
         (void)TEXT_COPY(url->host, service->records[0].name);
         (void)TEXT_COPY(url->record, service->records[0].name);
     }
-    if (sim->options.has_tries && sim->oldest_level >= 6) {
+    if (sim->options.has_tries) {
         night_fill_try(service);
     }
     if (sim->night.has_deep_check) {

@@ -133,6 +133,9 @@ static const struct random_answer *find_answer(const struct situation *is) {
 void random_rule_judge(const struct situation *situation, struct ruling *ret) {
     if (asking == NULL) {
         real_rule_judge(situation, ret);
+        if (sim_current() != NULL) {
+            bad_rule_spoil(sim_current()->sim->options.bad_rule, situation, ret);
+        }
         return;
     }
     const struct random_answer *answer = find_answer(situation);
@@ -196,7 +199,7 @@ static void propose_blindly(struct sim *sim, const struct state *state,
 void random_policy_next(const struct state *state, const struct policy_input *input,
                         struct policy_output *out) {
     struct sim *sim = sim_current() == NULL ? NULL : sim_current()->sim;
-    if (sim == NULL || !random_rule_is_on(sim) || !state_has(state, FEATURE_RULINGS)) {
+    if (sim == NULL || !random_rule_is_on(sim)) {
         real_policy_next(state, input, out);
         return;
     }

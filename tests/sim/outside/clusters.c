@@ -170,9 +170,8 @@ void clusters_destroy(struct sim_clusters *clusters) {
 }
 
 void clusters_fill_spec(const struct sim_clusters *clusters, uint32_t service,
-                        uint32_t feature_level, struct spec_service *ret) {
-    bool is_cold = clusters->is_cold && feature_level >= 3;
-    for (uint32_t c = 0; c < ret->check_count && is_cold; c++) {
+                        struct spec_service *ret) {
+    for (uint32_t c = 0; c < ret->check_count && clusters->is_cold; c++) {
         ret->checks[c].standby = STANDBY_SKIP;
     }
     assert(clusters->count <= CAPACITY_COUNT_MAX);
@@ -180,13 +179,14 @@ void clusters_fill_spec(const struct sim_clusters *clusters, uint32_t service,
     for (uint32_t c = 0; c < clusters->count; c++) {
         struct spec_capacity *capacity = &ret->capacity[c];
         bool has_standby = c == 0 || world_with(clusters->sim, WITH_EARLY_RAISE);
-        *capacity = (struct spec_capacity){.kind = KIND_KUBERNETES,
-                                           .replicas = clusters->replicas,
-                                           .minimum = COPIES_STANDBY,
-                                           .enough_percent = clusters->enough_percent,
-                                           .ready_within_ms = clusters->ready_within_ms,
-                                           .has_standby = has_standby,
-                                           .standby = has_standby && !is_cold ? COPIES_STANDBY : 0};
+        *capacity = (struct spec_capacity){
+            .kind = KIND_KUBERNETES,
+            .replicas = clusters->replicas,
+            .minimum = COPIES_STANDBY,
+            .enough_percent = clusters->enough_percent,
+            .ready_within_ms = clusters->ready_within_ms,
+            .has_standby = has_standby,
+            .standby = has_standby && !clusters->is_cold ? COPIES_STANDBY : 0};
         (void)TEXT_COPY(capacity->name, names[c]);
         (void)snprintf(capacity->settings, sizeof capacity->settings,
                        "cluster eks/sim\nnamespace svc%u\ndeployment %s\n", service + 1, names[c]);

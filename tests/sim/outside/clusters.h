@@ -16,7 +16,7 @@ void clusters_destroy(struct sim_clusters *clusters);
 
 /* What the service says of its capacity and of a cold standby, in a group that knows of it. */
 void clusters_fill_spec(const struct sim_clusters *clusters, uint32_t service,
-                        uint32_t feature_level, struct spec_service *ret);
+                        struct spec_service *ret);
 
 /* As target_send. `late`: nothing may leave any more. */
 void clusters_send(struct sim_clusters *clusters, struct sim_node *node,

@@ -21,7 +21,7 @@
 static_assert(DATABASE_REGIONS == WORLD_SERVING_MAX, "each region that may serve has a store");
 
 bool database_is_watched(const struct sim *sim) {
-    return world_with(sim, WITH_DATABASES) && level_has(sim->oldest_level, FEATURE_DATABASES);
+    return world_with(sim, WITH_DATABASES);
 }
 
 void database_fill_spec(const struct sim *sim, struct spec_service *service) {

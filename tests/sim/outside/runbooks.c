@@ -110,8 +110,7 @@ static void add_http(const struct sim_runbooks *runbooks, const struct spec_serv
     (void)TEXT_COPY(step->match, RUNBOOK_ANSWER);
 }
 
-/* What feature level 3 brings: a restore of a named backup in a named place, on two people's word.
- */
+/* A restore of a named backup in a named place, on two people's word. */
 static void add_places_and_inputs(const struct sim_runbooks *runbooks, struct spec_runbook *restore,
                                   struct spec_runbook *backup) {
     restore->inputs[restore->input_count++] = (struct spec_run_input){"backup", ".+", ""};
@@ -154,8 +153,7 @@ uint64_t runbooks_hold_switch_us(const struct sim_runbooks *runbooks) {
                                                   : 0;
 }
 
-void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service,
-                        uint32_t level) {
+void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service) {
     if (runbooks->sim->options.month) {
         month_fill_spec(service);
         return;
@@ -178,9 +176,7 @@ void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service
     (void)add_step(runbooks, backup, RUN_PROGRAM, "backup.sh", 10000);
     backup->schedule = (struct spec_schedule){.kind = SCHEDULE_EVERY, .every_ms = 60000};
     backup->counts_as = COUNTS_AS_BACKUP;
-    if (level >= 3) {
-        add_places_and_inputs(runbooks, restore, backup);
-    }
+    add_places_and_inputs(runbooks, restore, backup);
     struct spec_runbook *drill = add_runbook(service, "drill");
     (void)add_step(runbooks, drill, RUN_SWITCHOVER, world_regions[1], 0);
     add_step(runbooks, drill, RUN_WAIT, "", 0)->for_ms = 2000;
@@ -195,7 +191,7 @@ void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service
         (void)add_step(runbooks, failure, RUN_RESTART, name, 20000);
         add_http(runbooks, service, failure, 0);
     }
-    if (level >= 3 && runbooks->of_moves) {
+    if (runbooks->of_moves) {
         add_runbooks_of_moves(runbooks, service);
     }
 }
@@ -372,9 +368,9 @@ static void decide(const struct act *act, const struct state *state, const struc
     if (draw % 8 == 0) { /* by an older page, or the wrong word */
         c->step -= c->step > 0;
         c->choice = (enum run_choice)chance_below(chance, RUN_CHOICE_COUNT);
-        c->dead_node_id = state->feature_level >= 3 ? run->steps[run->step].node_id : 0;
+        c->dead_node_id = run->steps[run->step].node_id;
     } else if (run->phase == RUN_ASKS || silent != NULL) {
-        c->dead_node_id = silent != NULL && state->feature_level >= 3 ? silent->id : 0;
+        c->dead_node_id = silent != NULL ? silent->id : 0;
         c->choice = of_failed[chance_below(chance, ARRAY_LENGTH(of_failed))];
     } else {
         c->choice = run_waits_for_person(run) ? CHOICE_APPROVE : CHOICE_ABORT;

@@ -17,8 +17,7 @@ struct sim_runbooks;
 struct sim_runbooks *runbooks_create(struct sim *sim);
 void runbooks_destroy(struct sim_runbooks *runbooks);
 /* The service's runbooks, in a group that knows of them; its capacity is there already. */
-void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service,
-                        uint32_t level);
+void runbooks_fill_spec(const struct sim_runbooks *runbooks, struct spec_service *service);
 /* The faults begin: people start runs and decide about them, and machines go down. */
 void runbooks_begin(struct sim_runbooks *runbooks);
 /* Somebody starts every runbook of the service that lets others move it. */

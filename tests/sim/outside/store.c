@@ -53,8 +53,7 @@ void store_follow(struct sim *sim, const struct state *state, uint32_t s) {
     const struct step *step = execution_find_step(execution, STEP_BEFORE_SWITCH);
     struct sim_store *store = &sim->stores[s];
     if (!store->exists) {
-        store->exists = state->feature_level >= USERS_LEVEL && service->adopted &&
-                        state->spec.services[s].before_switch[0] != '\0' &&
+        store->exists = service->adopted && state->spec.services[s].before_switch[0] != '\0' &&
                         !execution_is_open(execution) && !service->half_moved;
         store->writable = UINT32_MAX;
         store->skip_number = state->applied_index; /* older runs have not changed this store */
@@ -71,8 +70,7 @@ void store_follow(struct sim *sim, const struct state *state, uint32_t s) {
         put_right(sim, s, service->active);
     }
     if (step != NULL && judged_has_switched(execution)) {
-        bool goes_on = execution->kind == EXECUTION_FAILOVER &&
-                       (execution->is_ruled || execution->turn != TURN_UNDO);
+        bool goes_on = execution->kind == EXECUTION_FAILOVER;
         store->has_missed_run =
             step->phase == STEP_RELEASED || (step->phase != STEP_DONE && goes_on);
     }

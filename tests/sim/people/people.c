@@ -185,9 +185,9 @@ static void choose(const struct act *act, const struct facts *facts, enum comman
 
 static void apply_spec(const struct act *act, const struct facts *facts) {
     struct sim *sim = act->sim;
-    struct spec *spec = world_make_spec(sim, facts->state->feature_level);
+    struct spec *spec = world_make_spec(sim);
     bool is_first = facts->state->spec_index == 0;
-    sim->has_whole_spec |= facts->state->feature_level >= USERS_LEVEL && sim->healed_us == 0;
+    sim->has_spec_in_faults |= sim->healed_us == 0;
     for (uint32_t s = 0; act->tidies && !is_first && s < spec->service_count; s++) {
         spec->services[s].policy.max_moves = 16;
     }
