@@ -15,8 +15,12 @@
 #include "base/number.h"
 #include "base/text.h"
 #include "commands/commands.h"
+#include "core/features.h"
 #include "lines.h"
 #include "net/tls.h"
+
+#define RELEASE_OF_FLOOR "0.7.0"
+static_assert(FEATURE_LEVEL_FLOOR == 6, "name the release of the new floor");
 
 #define CERTIFICATE_WARNING_DAYS 21 /* people may not use noctuactl every week */
 #define LOOK_EVERY_MS 25
@@ -92,8 +96,8 @@ static void miss(struct line *line) {
     line->retry_ms = now_ms() + (line->has_address ? RETRY_MS : LOOKUP_RETRY_MS);
 }
 
-/* Makes an error from the reply of a node that isn't the leader and couldn't pass the request on,
- * as old versions can't. This error helps the user more than a later timeout does. */
+/* Makes an error from the reply of a node that isn't the leader and couldn't pass the request on.
+ * This error helps the user more than a later timeout does. */
 static void tell_of_leader(const struct line *line, const Noctua__Reply *reply, struct error *ret) {
     const char *leader = reply->leader_name;
     bool another = leader[0] != '\0' && !text_equal(leader, line->node);
@@ -284,6 +288,24 @@ static enum error_code ask_nodes(struct connection *c, Noctua__Request *request,
 
 /* --- calls --- */
 
+/* The answers of a release below the floor lack keys that noctuactl relies on, so trouble could
+ * look like health. The version decides, because a node of this version may hold a state of any
+ * level. */
+static enum error_code check_version(const char *greeting, struct error *error) {
+    json_t *document = json_loads(greeting, 0, NULL);
+    const char *version = field_text(document, "version");
+    enum error_code code = ERROR_OK;
+    if (strverscmp(version, RELEASE_OF_FLOOR) < 0) {
+        code = error_set(error, ERROR_INVALID,
+                         "%.63s runs Noctua %.16s, and this program needs " RELEASE_OF_FLOOR
+                         " or later. Use that version's `noctuactl`, or upgrade the group as "
+                         "docs/operate.md#upgrade says",
+                         field_text(document, "node"), version);
+    }
+    json_decref(document);
+    return code;
+}
+
 static enum error_code say_hello(struct connection *c, struct error *error) {
     Noctua__HelloRequest hello = NOCTUA__HELLO_REQUEST__INIT;
     Noctua__Request request = request_with(&hello.base);
@@ -294,6 +316,9 @@ static enum error_code say_hello(struct connection *c, struct error *error) {
     }
     if (c->reply->exit_code != 0) {
         return error_set(error, ERROR_DENIED, "%.250s", c->reply->message);
+    }
+    if (check_version(c->reply->document, error) != ERROR_OK) {
+        return error->code;
     }
     char hex[33];
     c->greeting = c->reply->stale ? NULL : strdup(c->reply->document);

@@ -99,23 +99,6 @@ static void view_outcome(const json_t *document, FILE *out) {
 
 /* --- the steps of the command; each returns an exit code --- */
 
-static int ask_for_plan(struct session *session, json_t **ret_document) {
-    Noctua__QueryRequest query = NOCTUA__QUERY_REQUEST__INIT;
-    query.what = (char *)(session->options->takes_back ? "taking-back" : "adoption");
-    struct answer answer = session_ask(session, &query.base, ASK_LEADER);
-    if (answer.reply != NULL && text_equal(answer.reply->error_code, "NOT_SUPPORTED")) {
-        answer.status =
-            complain_with(EXIT_USAGE, "the leader is too old for %s",
-                          session->options->takes_back
-                              ? "--take-back: finish the upgrade first"
-                              : "--all: adopt each service by its name, or upgrade the group");
-    } else if (answer.reply != NULL && answer.status != EXIT_DONE) {
-        (void)complain_with(answer.status, "%s", answer.message);
-    }
-    *ret_document = json_incref(answer.document);
-    return answer_finish(&answer);
-}
-
 /* Asks the leader to adopt the service in `row`. The request carries the plan's hash, so the leader
  * refuses the request if the plan differs from the one that the user saw. After a refusal, the
  * function records it in the row and returns EXIT_DONE, so that the other services are still
@@ -236,7 +219,6 @@ static int confirm_and_adopt(struct session *session, json_t *document) {
 int run_adopt_all(const struct options *options) {
     struct options own = *options;
     struct session session = {.options = &own};
-    json_t *document = NULL;
     if (options->to != NULL || options->skip_count > 0 || options->plan_hash != NULL) {
         return complain_with(EXIT_USAGE, "adopt takes --to, --skip and --plan-hash with a SERVICE. "
                                          "With --all, it finds each service's region");
@@ -245,7 +227,9 @@ int run_adopt_all(const struct options *options) {
      * --all` is safe to repeat without an ID, because the group's state shows which adoptions an
      * earlier run began. */
     own.id = NULL;
-    int status = ask_for_plan(&session, &document);
+    int status;
+    json_t *document =
+        ask_document(&session, options->takes_back ? "taking-back" : "adoption", "", 0, &status);
     status = status == EXIT_DONE ? confirm_and_adopt(&session, document) : status;
     json_decref(document);
     session_end(&session);

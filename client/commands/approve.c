@@ -25,35 +25,6 @@ static const struct column columns[] = {
     {0},
 };
 
-/* A leader that runs version 0.4.0 sends a `status` without the key `approvals`, which lists the
- * failovers that wait for approval. Builds that list for `region` from the table of services in
- * `status`. */
-static json_t *approvals_in_table(const json_t *status, const char *region) {
-    json_t *rows = json_array();
-    size_t i;
-    const json_t *row;
-    json_array_foreach(json_object_get(status, "services"), i, row) {
-        uint64_t epoch = field_u64(row, "epoch") + 1;
-        if (field_is(row, "if_active_died", "waits for approval") &&
-            field_is(row, "suspect_region", region)) {
-            (void)json_array_append_new(
-                rows, json_pack("{s:s, s:s, s:I, s:O?}", "name", field_text(row, "name"), "to",
-                                field_text(row, "target"), "epoch", (json_int_t)epoch, "lag_ms",
-                                json_object_get(row, "lag_ms")));
-        }
-    }
-    return json_pack("[{s:s, s:o}]", "region", region, "services", rows);
-}
-
-static json_t *ask_status(struct session *session, int *ret_result) {
-    json_t *status = ask_document(session, "status", "", 0, ret_result);
-    if (status != NULL && json_object_get(status, "approvals") == NULL) {
-        (void)json_object_set_new(status, "approvals",
-                                  approvals_in_table(status, session->options->from));
-    }
-    return status;
-}
-
 /* Returns the rows {name, to, epoch, lag_ms, may_not} of the services that wait for approval to
  * leave `region`, or NULL if `status` lists none. `may_not`, if set, says why this user isn't
  * allowed to approve the move. */
@@ -228,7 +199,7 @@ static int approve_next(struct session *session, struct approving *approving, js
     if (approving->silence == EXIT_DONE &&
         (approving->status == NULL || now_ms - approving->asked_ms >= STATUS_FRESH_MS)) {
         json_decref(approving->status);
-        approving->status = ask_status(session, &approving->silence);
+        approving->status = ask_document(session, "status", "", 0, &approving->silence);
         approving->asked_ms = now_ms;
     }
     if (approving->silence != EXIT_DONE) {
@@ -299,7 +270,7 @@ int run_approve_from(const struct options *options) {
      * --from` is safe to repeat without an ID, because the group's status shows which moves an
      * earlier run approved. */
     own.id = NULL;
-    json_t *status = ask_status(&session, &result);
+    json_t *status = ask_document(&session, "status", "", 0, &result);
     if (result == EXIT_DONE) {
         result = check_region(status, options->from);
     }

@@ -33,10 +33,6 @@ static int complain_of_answer(const struct answer *answer) {
                                    "nodes are lost for good, see "
                                    "docs/operate.md#the-quorum-is-lost-for-good");
     }
-    if (text_equal(answer->reply->error_code, "NOT_SUPPORTED")) {
-        return complain_with(EXIT_USAGE, "the node that answers, or the leader, is too old for "
-                                         "backups: upgrade the group first");
-    }
     return complain_with(answer->status, "no backup was taken: %s", answer->message);
 }
 

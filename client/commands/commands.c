@@ -1,7 +1,6 @@
 /* The tables of noctuactl's commands and options, and the commands that are a single request to the
  * group. The longer commands have their own files. An argument that was left out is NULL. */
 #include "commands.h"
-#include "core/features.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -187,24 +186,7 @@ static void view_prepared(const json_t *document, FILE *out) {
     }
 }
 
-/* A leader of an older version would ignore the options that it doesn't know. */
-static int check_feature(const struct options *options, enum feature feature) {
-    int status = EXIT_INTERNAL;
-    json_t *version = ask_document_once(options, "version", &status);
-    if (status == EXIT_DONE && !level_has((uint32_t)field_u64(version, "feature_level"), feature)) {
-        status =
-            complain_with(EXIT_REFUSED, "a node is too old for this: finish the upgrade first");
-    }
-    json_decref(version);
-    return status;
-}
-
 static int run_dns_prepare(const struct options *options) {
-    bool is_plain = options->threshold == 0 && !options->timer;
-    int status = is_plain ? EXIT_DONE : check_feature(options, FEATURE_LATCH_OPTIONS);
-    if (status != EXIT_DONE) {
-        return status;
-    }
     Noctua__MoveRequest wanted = NOCTUA__MOVE_REQUEST__INIT;
     struct options patient = *options;
     patient.timeout_ms = larger(patient.timeout_ms, LATCH_WITHIN_MS);

@@ -291,10 +291,6 @@ static int evacuate(struct run *run) {
     if (!read_status(run, &status)) {
         return status;
     }
-    if (json_object_get(run->status, "regions") == NULL) {
-        return complain_with(
-            EXIT_USAGE, "the node that answers is too old for evacuate: upgrade the group first");
-    }
     if (check_region(run->status, run->evacuation.region) != EXIT_DONE) {
         return EXIT_USAGE;
     }

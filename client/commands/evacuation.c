@@ -235,12 +235,6 @@ static bool only_scales(const json_t *move) {
 /* Whether some of the service's records may still point to the evacuated region. */
 static bool has_users(const struct evacuation *evacuation, const json_t *row) {
     const json_t *regions = json_object_get(row, "users_may_be_in");
-    if (regions == NULL) {
-        /* Older nodes don't send that key. Then a move out of the region must have ended whole. */
-        const json_t *move = move_out(evacuation, row);
-        return move != NULL &&
-               (field_is(row, "state", "half-moved") || (is_open(move) && !only_scales(move)));
-    }
     bool has = false;
     for (size_t i = 0; i < json_array_size(regions); i++) {
         has = has || text_equal(line_of(json_array_get(regions, i)), evacuation->region);

@@ -442,10 +442,6 @@ enum error_code init_group_read(const struct options *options, struct init_group
 static enum error_code take_members(const json_t *version, const char *added,
                                     struct init_group *group, struct error *error) {
     const json_t *peers = json_object_get(version, "peers");
-    if (peers == NULL) {
-        return error_set(error, ERROR_INVALID,
-                         "the group's version is too old to learn a node's address: upgrade first");
-    }
     for (size_t i = 0; i < json_array_size(peers) && group->node_count < NODE_MAX; i++) {
         const json_t *peer = json_array_get(peers, i);
         struct init_node *node = &group->nodes[group->node_count];

@@ -190,7 +190,7 @@ static int add_and_wait(const struct options *options, const char *name) {
 
 /* Writes why the node with this row can't take the place of `old` yet, or "". */
 static void find_fault(const json_t *node, const char *old, char ret[REASON_SIZE]) {
-    const json_t *unlinked = json_object_get(node, "unlinked"); /* older leaders lack it */
+    const json_t *unlinked = json_object_get(node, "unlinked");
     const json_t *control = json_object_get(node, "control");
     ret[0] = '\0';
     if (json_is_null(unlinked)) {

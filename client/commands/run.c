@@ -129,9 +129,6 @@ static int show_runbook(const struct options *options, const struct answer *plan
         return plan->reply == NULL ? plan->status
                                    : complain_with(plan->status, "%s", plan->message);
     }
-    if (options->input_count > 0 && field_is_null(plan->document, "inputs")) {
-        return complain_with(EXIT_REFUSED, "the leader's version would ignore --set");
-    }
     if (options->dry_run) {
         output_document(options, plan->document, view_run);
     } else if (!options->yes) {

@@ -58,25 +58,11 @@ static void show_report(const struct options *options, const struct answer *answ
     answer_show(options, answer, view_test_report);
 }
 
-/* Sends the request to the leader. A node that is too old to know the request answers
- * NOT_SUPPORTED, with the exit code of an internal error. This function turns that answer into
- * advice to upgrade. The old node may be either the one that we contacted or the leader. */
-static struct answer ask_leader(struct session *session, Noctua__SelftestRequest *request) {
-    struct answer answer = session_ask(session, &request->base, ASK_NEXT_COMMAND);
-    if (answer.reply != NULL && answer.status == EXIT_INTERNAL &&
-        text_equal(answer.reply->error_code, "NOT_SUPPORTED")) {
-        answer.status = EXIT_REFUSED;
-        answer.message = "the leader or the node that was asked has an older version without "
-                         "selftest: finish the upgrade first";
-    }
-    return answer;
-}
-
 static int follow_test(struct session *session, Noctua__SelftestRequest *request) {
     FILE *out = output_for_words(session->options);
     request->kind = NOCTUA__SELFTEST_REQUEST__KIND__BEGIN;
     for (bool is_first = true;; is_first = false) {
-        struct answer answer = ask_leader(session, request);
+        struct answer answer = session_ask(session, &request->base, ASK_NEXT_COMMAND);
         const char *result = field_text(answer.document, "result");
         if (text_equal(result, "waiting")) {
             (void)fputs(is_first ? "Waiting for another selftest to end.\n" : "", out);
@@ -107,7 +93,7 @@ int run_selftest(const struct options *options) {
     request.id = id;
     request.zone = request_text(options->arguments[0]);
     request.domain = request_text(options->arguments[1]);
-    struct answer plan = ask_leader(&session, &request);
+    struct answer plan = session_ask(&session, &request.base, ASK_NEXT_COMMAND);
     if (plan.status != EXIT_DONE || options->dry_run) {
         answer_show(options, &plan, view_test_plan);
     } else {

@@ -116,19 +116,10 @@ static json_t *fetch(const struct options *options, uint64_t revision, bool hist
     get.history = history;
     struct answer answer = ask_once(options, &get.base, ASK_ANY_NODE);
     json_t *document = json_incref(answer.document);
-    bool is_stale = answer.reply != NULL && answer.reply->stale;
     if (answer.message[0] != '\0') {
         (void)complain_with(answer.status, "%s", answer.message);
     } else if (document == NULL && answer.reply != NULL) {
         (void)complain_with(answer.status, "there is no spec yet");
-    }
-    if (document != NULL && is_stale && json_object_get(document, "stale") == NULL) {
-        /* A node below feature level 3 doesn't mark the document as stale. */
-        (void)json_object_set_new(document, "stale", json_true());
-        (void)complain_with(answer.status, "no leader answered: this may be out of date");
-    }
-    if (document == NULL && answer.status == EXIT_DONE && is_stale) {
-        answer.status = EXIT_UNREACHABLE; /* version 0.3 answers so when it has no quorum */
     }
     *ret_exit = answer_finish(&answer);
     return document;

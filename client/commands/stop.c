@@ -43,8 +43,8 @@ struct stop_wait {
 };
 
 /* Sends a request to the leader, and returns true if it succeeded. `ret_document` may be NULL. On
- * failure, the reason is stored in `why`. If the user lacks permission, the reason is also printed
- * and wait->failure is set, which makes `prepare-stop` give up. */
+ * failure, the reason is stored in `why`. If the user lacks permission, or the group is too old,
+ * the reason is also printed and wait->failure is set, which makes `prepare-stop` give up. */
 static bool ask_leader(struct stop_wait *wait, ProtobufCMessage *body, json_t **ret_document,
                        char why[GUESS_SIZE]) {
     Noctua__Request request = request_with(body);
@@ -57,15 +57,11 @@ static bool ask_leader(struct stop_wait *wait, ProtobufCMessage *body, json_t **
     if (connection_call(wait->connection, &request, is_command, false, &reply, &error) !=
         ERROR_OK) {
         (void)text_copy(why, GUESS_SIZE, error.message);
-        wait->failure = error.code == ERROR_DENIED ? complain(&error) : EXIT_DONE;
+        bool is_lasting = error.code == ERROR_DENIED || error.code == ERROR_INVALID;
+        wait->failure = is_lasting ? complain(&error) : EXIT_DONE;
         return false;
     }
-    /* A leader with the first release of Noctua answers NOT_SUPPORTED to the query `runs`, which
-     * lists the runs of runbooks. Such a leader can't be running a runbook either, so treat that
-     * answer as an empty list. */
-    int status = text_equal(reply->error_code, "NOT_SUPPORTED") && !is_command
-                     ? EXIT_DONE
-                     : (int)reply->exit_code;
+    int status = (int)reply->exit_code;
     (void)text_copy(why, GUESS_SIZE, text_make_line(reply->message));
     if (status == EXIT_NOT_AUTHORISED) {
         wait->failure = complain_with(status, "%s", why);

@@ -1,7 +1,6 @@
 /* Decides from the leader's JSON documents whether a node can be stopped now, for `noctuactl nodes
- * prepare-stop`. The command is used during upgrades, when the leader may still run an older
- * release, so this code requires only keys that all releases send. If the leader is too old to send
- * `disk_is_full`, full disks go unnoticed. */
+ * prepare-stop`. The command is used during upgrades, so it may rely only on keys that the last
+ * release sends too. */
 #ifndef CLIENT_STOP_OBSTACLE_H
 #define CLIENT_STOP_OBSTACLE_H
 
@@ -10,7 +9,7 @@
 
 #include "base/guess.h"
 
-/* The leader's answers to the queries `status`, `runs` and `nodes`. `runs` may be NULL. */
+/* The leader's answers to the queries `status`, `runs` and `nodes`. */
 struct stop_documents {
     json_t *status, *runs, *nodes;
 };

@@ -54,10 +54,8 @@ static void take_concern(json_t *merged, const json_t *row) {
 static bool services_are_alike(const json_t *a, const json_t *b) {
     const json_t *next_a = json_object_get(a, "next");
     const json_t *next_b = json_object_get(b, "next");
-    /* A node of an older version doesn't send `rule_rows`. */
-    bool are_held_alike = field_is_null(a, "rule_rows") || agree(a, b, "rule_rows");
     return agree(a, b, "active") && agree(a, b, "mode") && agree(a, b, "state") &&
-           agree(a, b, "target") && are_held_alike && agree(next_a, next_b, "action") &&
+           agree(a, b, "target") && agree(a, b, "rule_rows") && agree(next_a, next_b, "action") &&
            agree(next_a, next_b, "obstacle");
 }
 

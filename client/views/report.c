@@ -89,9 +89,7 @@ static void say_reach(const struct page *page, const json_t *services) {
     for (size_t i = 0; i < json_array_size(services); i++) {
         const json_t *row = json_array_get(services, i);
         if (field_is_null(row, "from_at")) {
-            say(page,
-                "There are no data of %s. They begin when the service is adopted, and all nodes "
-                "run this version.",
+            say(page, "There are no data of %s. They begin when the service is adopted.",
                 field_text(row, "service"));
         } else if (field_true(row, "is_cut")) {
             say(page, "The data of %s reach back only to %s.", field_text(row, "service"),
@@ -124,9 +122,8 @@ static struct table table_of_objectives(const json_t *services) {
     return table;
 }
 
-/* Returns true if the leader says explicitly that the outage's end wasn't verified: neither a
- * request for `public_url` nor a name server's answer confirmed that users were served again.
- * Returns false if the key `verified` is missing, as it is from a leader with an older version. */
+/* Returns true if the outage has ended, but neither a request for `public_url` nor a name server's
+ * answer confirmed that users were served again. `verified` is null while the end isn't known. */
 static bool is_unverified(const json_t *outage) {
     return json_is_false(json_object_get(outage, "verified"));
 }
@@ -223,9 +220,7 @@ void view_backups(const json_t *document, FILE *out) {
 
 static void print_report(const struct page *page, const json_t *document) {
     const json_t *services = json_object_get(document, "services");
-    if (services == NULL) {
-        say(page, "The leader runs an older version, which knows only the results of runbooks.");
-    } else if (field_is_null(document, "since_ms")) {
+    if (field_is_null(document, "since_ms")) {
         say(page, "All that is kept, up to %s. Times are UTC.", TIME(document, "at"));
     } else {
         char since[TEXT_DURATION_SIZE];
@@ -560,10 +555,6 @@ void view_post_mortem(const json_t *document, FILE *out) {
     const struct page page = {out, true};
     const json_t *outage = json_object_get(document, "outage");
     const json_t *move = json_object_get(document, "move");
-    if (move == NULL) {
-        (void)fputs("The leader runs an older version, which drafts no post-mortem.\n", out);
-        return;
-    }
     (void)fprintf(out, "# Post-mortem: %s, %s from %s to %s (epoch %s)\n",
                   field_text(move, "service"), field_text(move, "kind"), field_text(move, "from"),
                   field_text(move, "to"), EPOCH(move));

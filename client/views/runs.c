@@ -125,14 +125,9 @@ void view_runs(const json_t *document, FILE *out) {
     table_show(table_of(run_columns, document, "runs"), out);
 }
 
-/* What starts a runbook. An older node sends only `schedule`. */
-static const char *as_schedule(struct cell *cell) {
-    return field_text(cell->row, field_is_null(cell->row, "starts") ? "schedule" : "starts");
-}
-
 static const struct column runbook_columns[] = {
     {"RUNBOOK", "runbook", as_text},
-    {"SCHEDULE", NULL, as_schedule},
+    {"SCHEDULE", "starts", as_text},
     {"STEPS", "outline", as_text},
     {0},
 };
@@ -152,7 +147,7 @@ void view_runbooks(const json_t *document, FILE *out) {
 
 static const struct column runbook_result_columns[] = {
     {"SERVICE", "service", as_text},     {"RUNBOOK", "runbook", as_text},
-    {"COUNTS AS", "counts_as", as_text}, {"SCHEDULE", NULL, as_schedule},
+    {"COUNTS AS", "counts_as", as_text}, {"SCHEDULE", "starts", as_text},
     {"NEXT", "next_at", as_iso_minute},  {"LAST GOOD", "good_at", as_iso_minute},
     {"GOOD", "good", as_number},         {"BAD", "bad", as_number},
     {"MISSED", "missed", as_number},     {0},

@@ -1,31 +1,17 @@
 /* `status`: one sentence, then what needs a person, then a line for each service. */
-#include <ctype.h>
 #include <inttypes.h>
 #include <string.h>
 
 #include "base/text.h"
 #include "views.h"
 
-/* Nodes of the first release name no level; they write an urgent concern's word in capitals. */
-static bool is_urgent(const json_t *concern) {
-    if (json_is_string(concern)) {
-        return true; /* a service's concerns are plain texts there, and all count as urgent */
-    }
-    return json_object_get(concern, "level") != NULL
-               ? field_is(concern, "level", "now")
-               : isupper((unsigned char)field_text(concern, "word")[0]) != 0;
+/* `object` is a concern, or a document whose summary has the level of its worst concern. */
+static bool is_urgent(const json_t *object) {
+    return field_is(object, "level", "now");
 }
 
 bool status_needs_person(const json_t *document) {
-    const json_t *concerns = json_object_get(document, "concerns");
-    if (json_object_get(document, "level") != NULL) {
-        return is_urgent(document);
-    }
-    bool any = json_is_object(json_object_get(document, "suspect"));
-    for (size_t i = 0; i < json_array_size(concerns); i++) {
-        any = any || is_urgent(json_array_get(concerns, i));
-    }
-    return any;
+    return is_urgent(document);
 }
 
 /* The escape sequences around a text in a mood's colour. Both are "" on a screen without colours.
@@ -49,16 +35,11 @@ void view_summary(const json_t *document, FILE *out) {
     }
 }
 
-/* Nodes of version 0.6.0 and earlier send no title. */
-static const char *title_of(const json_t *concern) {
-    return field_text(concern, field_is_null(concern, "title") ? "word" : "title");
-}
-
 static int widest_word(const json_t *concerns) {
     size_t widest = 0;
     for (size_t i = 0; i < json_array_size(concerns); i++) {
         const json_t *concern = json_array_get(concerns, i);
-        size_t width = field_is_null(concern, "service") ? 0 : strlen(title_of(concern));
+        size_t width = field_is_null(concern, "service") ? 0 : strlen(field_text(concern, "title"));
         widest = width > widest ? width : widest;
     }
     return (int)widest;
@@ -88,7 +69,7 @@ static void print_concerns(const json_t *document, FILE *out) {
             repeats_summary(concern, document) ? "" : field_text(concern, "command");
         struct paint paint = paint_for(is_urgent(concern) ? MOOD_BAD : MOOD_CARE, out);
         prose_print(out, "%s%-*s%s%s%s%s%s%s%s", paint.begin, of_service ? widest : 0,
-                    title_of(concern), paint.end, of_service ? "  " : " ", service,
+                    field_text(concern, "title"), paint.end, of_service ? "  " : " ", service,
                     of_service ? ": " : "", field_text(concern, "text"),
                     command[0] == '\0' ? "" : ": ", command);
     }
@@ -125,8 +106,8 @@ static void print_rule_rows(const json_t *services, FILE *out) {
     }
 }
 
-/* "users served in ~53s + scale-up", or why the service would stay. The key `served` is missing if
- * the node runs an older version. During a move, the summary has the time. */
+/* "users served in ~53s + scale-up", or why the service would stay. During a move, the summary
+ * has the time. */
 static const char *as_outlook(struct cell *cell) {
     const json_t *served = json_object_get(cell->row, "served");
     char on_top[CELL_SIZE] = "";

@@ -286,7 +286,6 @@ void view_plan(const json_t *document, FILE *out) {
     const json_t *epoch = json_object_get(document, "epoch");
     const json_t *served = json_object_get(document, "served");
     const char *to = field_text(document, "to");
-    char rto[CELL_SIZE];
     char regions[PLAN_CELL_SIZE];
     char times[CELL_SIZE] = "";
     if (!json_is_object(served) && !field_is_null(document, "expected_ms")) {
@@ -302,13 +301,6 @@ void view_plan(const json_t *document, FILE *out) {
     print_served(served, "Once this move begins", to, out);
     print_served(json_object_get(document, "served_after_outage"), "If the active region dies", to,
                  out);
-    /* A node of an older version tells only the time to the decision. */
-    if (served == NULL && field_u64(document, "rto_ms") != 0 &&
-        field_u64(document, "decision_ms") != 0) {
-        prose_print(out,
-                    "An automatic failover takes up to %s more, to detect and confirm the outage.",
-                    text_from_duration_ms(field_u64(document, "decision_ms"), rto));
-    }
     table_show(table_of(plan_columns, document, "steps"), out);
     if (field_is(document, "kind", "adopt")) {
         (void)fputs("The service's DNS records don't change.\n", out);

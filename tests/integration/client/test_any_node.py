@@ -6,7 +6,6 @@ import subprocess
 
 import noctua
 import pytest
-import released
 from conftest import running_group
 
 
@@ -75,32 +74,6 @@ def test_without_a_leader_the_right_node_is_named(bare_group):
     # What it knows itself it still tells.
     told = group.ctl("status", "-o", "json", check=False, **only(follower))
     assert json.loads(told.stdout)["stale"] is True
-
-
-@pytest.mark.slow
-@pytest.mark.old_release
-def test_a_node_of_the_first_release_is_told_of(tmp_path, world):
-    """It passes nothing on, and takes nothing that is: whoever must be asked is named, at once right."""
-    old = released.noctuad(released.FIRST)
-
-    def one_is_old(group):
-        group.nodes["n1"].program = old
-
-    with running_group(tmp_path / "group", world, prepare=one_is_old) as group:
-        for leader, asked, why in (("n1", "n2", "whose version takes no requests from other nodes"),
-                                   ("n2", "n1", "n1 doesn't lead: ask n2")):
-            group.ctl("transfer-leader", leader)
-            noctua.wait_until(group.nodes[leader].is_leader, 20, f"{leader} leads")
-            command = ["pause", "--all", "--reason", "two versions", "--timeout", "2s"]
-            done = group.ctl(*command, check=False, nodes=[asked])
-            assert done.returncode == 4, done
-            assert why in done.stderr, done
-            assert f"Add the address of {leader} to --endpoints" in done.stderr, done
-            group.ctl(*command, nodes=[asked, leader])
-            group.ctl("resume", "--all", nodes=[asked, leader])
-            # A newer command says what to do, whether the old node leads or follows.
-            done = group.ctl("selftest", noctua.ZONE, noctua.DOMAIN, "--yes", check=False, nodes=["n1"])
-            assert done.returncode == 3 and "finish the upgrade" in done.stderr, done
 
 
 def test_nodes_are_removed_by_way_of_any(tmp_path, world):

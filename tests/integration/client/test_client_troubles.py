@@ -5,13 +5,14 @@ import json
 import os
 import socket
 import ssl
+import struct
 import subprocess
 import threading
 
 import noctua
 import pytest
 
-DONE, INTERNAL, UNREACHABLE = 0, 1, 4
+DONE, INTERNAL, USAGE, UNREACHABLE = 0, 1, 2, 4
 BAD_OUTPUTS = [">/dev/full", ">&-", "<&- >&- 2>&-", ">/dev/full 2>&1", "pipe"]
 
 
@@ -55,8 +56,8 @@ def test_reading_fails_and_changing_succeeds(group):
 
 
 @contextlib.contextmanager
-def mute_node(tls):
-    """Shakes hands with a node's certificate, and then never answers."""
+def played_node(tls, talk=None):
+    """Shakes hands with a node's certificate, and passes the connection to `talk`. Without it, never answers."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(tls / "node.pem", tls / "node.key")
     held = []
@@ -68,6 +69,8 @@ def mute_node(tls):
                 accepted.settimeout(5)
                 with contextlib.suppress(OSError):
                     held.append(context.wrap_socket(accepted, server_side=True))
+                    if talk:
+                        talk(held[-1])
 
     with socket.create_server(("127.0.0.1", 0)) as server:
         thread = threading.Thread(target=serve)
@@ -88,7 +91,7 @@ def test_one_node_that_answers_is_enough(group, tmp_path):
     group.ctl("pki", "init", "other", "--directory", other)
     group.ctl("pki", "issue", "node", "n1", "--name", "127.0.0.1", "--directory", other, "--out", other / "n1")
     last, *hung = group.nodes.values()
-    with mute_node(hung[0].directory / "tls") as mute, mute_node(other / "n1") as stranger, \
+    with played_node(hung[0].directory / "tls") as mute, played_node(other / "n1") as stranger, \
             socket.create_server(("127.0.0.1", 0)) as silent:
         # A name with an empty label is refused without asking a name server.
         useless = [mute, *[f"127.0.0.1:{silent.getsockname()[1]}"] * 4, stranger, "127.0.0.1:1", "no..name:1"]
@@ -129,3 +132,32 @@ def test_a_watch_leaves_a_node_that_hangs(group, tmp_path):
         noctua.wait_until(lambda: "afterwards" in watch.text(), 40, "the watch goes on at another node")
     finally:
         watch.kill()
+
+
+def answering(document):
+    """Answers every request of a connection with a Reply that has only a version and this document."""
+    text = json.dumps(document).encode()
+    assert len(text) < 128  # so that its length takes one byte
+    reply = bytes([1 << 3, 1, 5 << 3 | 2, len(text)]) + text
+
+    def talk(connection):
+        with connection.makefile("rb") as requests:
+            while head := requests.read(8):
+                requests.read(int.from_bytes(head[4:], "big"))
+                connection.sendall(head[:1] + struct.pack(">BHI", 33, 0, len(reply)) + reply)
+    return talk
+
+
+def test_a_node_older_than_the_last_release_is_not_believed(group):
+    def ask(version, *words):
+        """The level is an old one in both cases, as in a node that was upgraded alone."""
+        talk = answering({"version": version, "node": "n9", "feature_level": 4})
+        with played_node(group.nodes["n1"].directory / "tls", talk) as endpoint:
+            return group.ctl("--endpoints", endpoint, *words, check=False)
+
+    for words in (["status", "--check"], ["nodes", "prepare-stop", "n1"], ["evacuate", "us-east-1", "--yes"]):
+        done = ask("0.6.0", *words)
+        assert (done.returncode, done.stdout) == (USAGE, ""), done
+        assert "n9 runs Noctua 0.6.0" in done.stderr and "docs/operate.md#upgrade" in done.stderr, done
+    for version in ("0.7.0", "0.10.0"):
+        assert ask(version, "status", "--check").returncode == DONE

@@ -89,19 +89,6 @@ TEST(test_only_the_users_own_services_are_sent) {
     expect(LINE " --dry-run", STATUS(FOREIGN, ""), BOTH, 0, "");
 }
 
-/* A follower's web page offers the command while version 0.4.0 still leads. */
-TEST(test_an_older_leader) {
-    static const char status[] =
-        "{\"regions\": [{\"name\": \"east\"}], \"services\": ["
-        "{\"name\": \"a\", \"epoch\": 1, \"target\": \"west\", \"suspect_region\": \"east\","
-        " \"if_active_died\": \"waits for approval\"},"
-        "{\"name\": \"b\", \"epoch\": 1, \"target\": \"west\", \"suspect_region\": \"eu\","
-        " \"if_active_died\": \"waits for approval\"},"
-        "{\"name\": \"c\", \"epoch\": 1, \"target\": \"west\", \"suspect_region\": \"east\","
-        " \"if_active_died\": \"blocked: vetoed\"}]}";
-    expect(LINE, status, status, 0, "a west 2;");
-}
-
 TEST(test_nothing_is_sent) {
     expect(LINE, STATUS("", ""), BOTH, 0, "");
     expect(LINE " --dry-run", BOTH, BOTH, 0, "");

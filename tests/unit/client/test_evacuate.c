@@ -58,14 +58,16 @@ static struct played *add(const char *name, uint64_t rto_ms) {
 static json_t *row_of(const struct played *service) {
     bool moves = !text_equal(service->kind, "adopt");
     bool moved = moves && text_equal(service->active, WEST);
-    return json_pack("{s:s, s:s, s:s, s:s, s:o, s:{s:I, s:s, s:s, s:s, s:s, s:s, s:s, s:I}}",
-                     "name", service->name, "active", service->active, "verdict",
-                     moved ? "up" : service->verdict, "state",
-                     text_equal(service->phase, "ended") ? "ok" : "moving", "rto_ms",
-                     service->rto_ms == 0 ? json_null() : json_integer((json_int_t)service->rto_ms),
-                     "move", "epoch", (json_int_t)service->epoch, "kind", service->kind, "phase",
-                     service->phase, "result", service->result, "from", EAST, "to",
-                     moves ? WEST : EAST, "step", "dns", "took_ms", (json_int_t)1200);
+    bool records_lag = moved && !text_equal(service->phase, "ended");
+    return json_pack(
+        "{s:s, s:s, s:[s, s*], s:s, s:s, s:o, s:{s:I, s:s, s:s, s:s, s:s, s:s, s:s, s:I}}", "name",
+        service->name, "active", service->active, "users_may_be_in", service->active,
+        records_lag ? EAST : NULL, "verdict", moved ? "up" : service->verdict, "state",
+        text_equal(service->phase, "ended") ? "ok" : "moving", "rto_ms",
+        service->rto_ms == 0 ? json_null() : json_integer((json_int_t)service->rto_ms), "move",
+        "epoch", (json_int_t)service->epoch, "kind", service->kind, "phase", service->phase,
+        "result", service->result, "from", EAST, "to", moves ? WEST : EAST, "step", "dns",
+        "took_ms", (json_int_t)1200);
 }
 
 static uint32_t count_unswitched(void) {
@@ -514,29 +516,6 @@ TEST(test_a_first_look_finds_users_who_were_left_behind) {
     assert_false(is_empty_with("moving", "running", EAST, ""));
     assert_false(is_empty_with("moving", "running", EAST, "STOPPED"));
     assert_false(is_empty_with("half-moved", "ended", EAST, "HALF MOVED"));
-}
-
-/* Whether the east is empty, by the status of nodes that don't send `users_may_be_in`. */
-static bool is_empty_for_older_nodes(const char *state, const char *phase, const char *concern) {
-    struct evacuation evacuation;
-    json_t *status = json_pack("{s:[{s:s, s:s, s:s, s:{s:s, s:s, s:s}}], s:[{s:s, s:s, s:s}]}",
-                               "services", "name", "shop", "active", WEST, "state", state, "move",
-                               "kind", "failover", "phase", phase, "from", EAST, "concerns", "word",
-                               concern, "service", "shop", "command", "noctuactl explain shop");
-    evacuation_init(&evacuation, EAST);
-    evacuation_take_status(&evacuation, status);
-    bool is_empty = evacuation_is_empty(&evacuation);
-    evacuation_finish(&evacuation);
-    json_decref(status);
-    return is_empty;
-}
-
-TEST(test_with_older_nodes_a_move_must_end_whole_before_the_region_is_empty) {
-    assert_true(is_empty_for_older_nodes("ok", "ended", ""));
-    assert_true(is_empty_for_older_nodes("moving", "raising", ""));
-    assert_false(is_empty_for_older_nodes("moving", "running", ""));
-    assert_false(is_empty_for_older_nodes("moving", "running", "STOPPED"));
-    assert_false(is_empty_for_older_nodes("half-moved", "ended", "HALF MOVED"));
 }
 
 TEST(test_a_service_that_left_users_behind_is_skipped_with_a_reason) {

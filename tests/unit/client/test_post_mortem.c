@@ -94,10 +94,7 @@ TEST(test_only_an_end_that_the_leader_calls_unverified_is_marked) {
     expect_words(document, view_post_mortem, "or, if the service has none, the right answer", true);
     expect_words(document, view_post_mortem, "and it was met (not verified).", true);
 
-    json_object_del(outage, "verified"); /* as from an older leader */
-    expect_words(document, view_report, "ot verified", false);
-    expect_words(document, view_post_mortem, "verified", false);
-
+    json_object_set_new(outage, "verified", json_null());
     json_object_set_new(outage, "ending", json_string("lasts"));
     expect_words(document, view_post_mortem, "it was met", false);
     expect_words(document, view_post_mortem, "Noctua has not seen users served again.", true);

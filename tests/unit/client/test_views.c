@@ -31,11 +31,12 @@ TEST(test_alike_services_share_a_line) {
         char name[16];
         (void)snprintf(name, sizeof name, "s%d", i);
         json_array_append_new(json_object_get(status, "services"),
-                              json_pack("{sn sn sn s{sn sn} ss ss si}", "active", "mode", "target",
-                                        "next", "action", "obstacle", "name", name, "state",
-                                        i == 4 ? "blocked" : "ok", "lag_ms", i == 7 ? 9300 : 0));
+                              json_pack("{sn sn sn s[] s{sn sn} ss ss si}", "active", "mode",
+                                        "target", "rule_rows", "next", "action", "obstacle", "name",
+                                        name, "state", i == 4 ? "blocked" : "ok", "lag_ms",
+                                        i == 7 ? 9300 : 0));
         json_array_append_new(json_object_get(status, "concerns"),
-                              json_pack("{ss ss ss ss ss? si}", "word", i == 4 ? "B" : "W",
+                              json_pack("{ss ss ss ss ss? si}", "title", i == 4 ? "B" : "W",
                                         "service", name, "text", "down", "command", "one",
                                         "command_for_all", i == 4 ? NULL : "all", "alike", i == 4));
     }
@@ -57,7 +58,7 @@ TEST(test_alike_services_share_a_line) {
 }
 
 #define SUSPECT(name, when)                                                                        \
-    "{\"word\": \"SUSPECT\", \"alarm\": \"suspect\", \"service\": \"" name "\", \"alike\": 1, "    \
+    "{\"title\": \"SUSPECT\", \"alarm\": \"suspect\", \"service\": \"" name "\", \"alike\": 1, "   \
     "\"text\": \"moves in " when "\", \"command_for_all\": \"veto\"}"
 
 TEST(test_a_shared_line_has_the_soonest_countdown) {
@@ -141,9 +142,6 @@ TEST(test_check) {
     assert_true(needs_person("{\"level\": \"now\"}"));
     assert_false(needs_person("{\"level\": null}"));
     assert_false(needs_person("{\"level\": \"soon\", \"concerns\": [{\"word\": \"LOUD\"}]}"));
-    /* From a node of the first release. */
-    assert_true(needs_person("{\"concerns\": [{\"word\": \"BLOCKED\"}]}"));
-    assert_false(needs_person("{\"concerns\": [{\"word\": \"vetoed\"}]}"));
 }
 
 /* What needs a person stands above the table, with its command. */
@@ -151,11 +149,11 @@ TEST(test_concerns) {
     shows(view_status,
           "{\"cluster\": \"prod\", \"leader\": \"n2\", \"nodes\": {\"seen\": 2, \"total\": 3},"
           " \"automation\": \"on\", \"concerns\": ["
-          "{\"word\": \"NO QUORUM\", \"service\": null, \"text\": \"for 3m12s: n2 sees 1 of 3"
+          "{\"title\": \"NO QUORUM\", \"service\": null, \"text\": \"for 3m12s: n2 sees 1 of 3"
           " nodes.\", \"command\": null},"
-          "{\"word\": \"HALF MOVED\", \"service\": \"nocturnal\", \"text\": \"since epoch 8\","
+          "{\"title\": \"HALF MOVED\", \"service\": \"nocturnal\", \"text\": \"since epoch 8\","
           " \"command\": \"noctuactl explain nocturnal\"},"
-          "{\"word\": \"vetoed\", \"service\": \"reports\", \"text\": \"by alice\","
+          "{\"title\": \"vetoed\", \"service\": \"reports\", \"text\": \"by alice\","
           " \"command\": \"noctuactl unveto reports\"}], \"services\": []}",
           "prod  leader n2  nodes 2/3  automation on\n"
           "NO QUORUM for 3m12s: n2 sees 1 of 3 nodes.\n"
@@ -335,7 +333,7 @@ TEST(test_the_log_entries_of_a_decision_are_a_detail) {
 TEST(test_plan) {
     shows(view_plan,
           "{\"from\": \"us-east-1\", \"to\": \"us-west-2\", \"epoch\": {\"old\": 7, \"new\": 8},"
-          " \"plan\": \"9f3c21\", \"rto_ms\": 900000, \"decision_ms\": 40000,"
+          " \"plan\": \"9f3c21\", \"rto_ms\": 900000,"
           " \"steps\": [{\"name\": \"switch\", \"target\":"
           " \"nocturnal\", \"now\": \"east\", \"then\": \"west\", \"needs\": []}, {\"name\":"
           " \"dns\", \"target\": \"Z1\", \"now\": \"east\", \"then\": \"west\", \"needs\":"
@@ -344,7 +342,6 @@ TEST(test_plan) {
           " \"paused\", \"result\": \"pass\"}, {\"gate\": \"cooldown\", \"result\": \"FAIL\","
           " \"value\": \"2m\", \"limit\": \"30m\", \"doc\": \"too soon\"}]}",
           "us-east-1 -> us-west-2  epoch 7 -> 8  plan 9f3c21  RTO 15m00s\n"
-          "An automatic failover takes up to 40s more, to detect and confirm the outage.\n"
           "STEP    TARGET     NOW -> THEN   NEEDS\n"
           "switch  nocturnal  east -> west  -\n"
           "dns     Z1         east -> west  switch settle\n"
@@ -366,7 +363,7 @@ TEST(test_plan_leads_with_the_time_until_users_are_served) {
     shows(
         view_plan,
         "{\"from\": \"east\", \"to\": \"west\", \"epoch\": {\"old\": 7, \"new\": 8},"
-        " \"plan\": \"9f3c21\", \"rto_ms\": 900000, \"decision_ms\": 40000, \"expected_ms\": 30000,"
+        " \"plan\": \"9f3c21\", \"rto_ms\": 900000, \"expected_ms\": 30000,"
         " \"served\": {\"text\": \"about 12s\", \"parts\": [{\"part\": \"switch\", \"ms\": 2000},"
         " {\"part\": \"ttl\", \"ms\": 10000}]}, \"served_after_outage\": {\"text\": \"about 52s\","
         " \"parts\": [{\"part\": \"confirm\", \"ms\": 52000}]}}",
