@@ -12,7 +12,7 @@ export const LEVEL_TONES = { now: "bad", soon: "watch", know: "idle" };
 
 /** "NO QUORUM" and "vetoed" become "No quorum" and "Vetoed". @param {Concern} concern */
 export function concernTitle(concern) {
-    const word = (concern.title ?? concern.word).toLowerCase().replace(/\bdns\b/, "DNS");
+    const word = concern.title.toLowerCase().replace(/\bdns\b/, "DNS");
     return word.charAt(0).toUpperCase() + word.slice(1);
 }
 
@@ -20,7 +20,7 @@ export function concernTitle(concern) {
  * may only show more details. @param {Concern} concern */
 export function concernCommand(concern) {
     const parts = concern.sentence_parts;
-    return parts?.command ? parts : { purpose: null, command: concern.command };
+    return parts.command ? parts : { purpose: null, command: concern.command };
 }
 
 /** The bar has no number, because the concern's text has the countdown. @param {Service} service */

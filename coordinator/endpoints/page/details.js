@@ -112,10 +112,10 @@ function moveRow(move, now) {
                 move.lost !== null && `acknowledged writes lost: ${move.lost}`]))));
 }
 
-/** An older leader sends each choice only as a line of text. @param {Explanation} explanation */
+/** @param {Explanation} explanation */
 function choicesSection({ choices, choice_parts: parts }) {
     const rows = choices.map((line, i) => {
-        const choice = parts?.[i];
+        const choice = parts[i];
         return tag("li", choice?.command ? commandLine(choice.words ?? "", choice.command) : line);
     });
     return rows.length > 0 && section("Your choices", rowList(rows));
@@ -133,7 +133,7 @@ function lastMoveSection(operation, now) {
 /** @param {Details} details @param {Service} service @param {Group} group */
 export function detailSections(details, service, group) {
     const now = Date.parse(details.wall_at);
-    const databases = details.databases ?? []; // an older leader sends none
+    const { databases } = details;
     const movesWell = service.operation !== null &&
         !group.concerns.some((concern) => concern.service === service.name && concern.level === "now");
     return [

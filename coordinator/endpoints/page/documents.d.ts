@@ -1,5 +1,5 @@
 // The documents that explain/documents/web_page.c makes. Times (`*_at`) are ISO 8601 in UTC.
-// A key with "?" is missing while the leader runs an older version.
+// During an upgrade, the leader may run the last release. A key that it doesn't send gets a "?".
 
 type Level = "now" | "soon" | "know";
 
@@ -17,12 +17,11 @@ interface Group {
     wall_at: string;
     automation: "on" | "off" | "halted";
     summary: string;
-    summary_parts?: SentenceParts;
+    summary_parts: SentenceParts;
     level: Level | null;
     outlook: string | null;
-    caches?: string | null;
+    caches: string | null;
     concerns: Concern[];
-    /** The command that holds every service. */
     applied_index: number;
     services: Service[];
     regions: string[];
@@ -41,18 +40,18 @@ interface SentenceParts {
 
 interface Concern {
     word: string;
-    /** What people see in place of the word. An older leader sends none. */
-    title?: string;
+    /** What people see in place of the word. */
+    title: string;
     level: Level;
     service: string | null;
     /** The region whose outage this is about. */
-    region?: string | null;
+    region: string | null;
     /** The position of the concern that stands for all that say the same of different services. */
-    alike?: number | null;
+    alike: number | null;
     /** A command that answers this concern for several services. */
-    command_for_all?: string | null;
+    command_for_all: string | null;
     sentence: string | null;
-    sentence_parts?: SentenceParts;
+    sentence_parts: SentenceParts;
     text: string | null;
     command: string | null;
     alarm: string | null;
@@ -74,10 +73,10 @@ interface Service {
     active: string | null;
     target: string | null;
     if_active_died: string | null;
-    failing_gate?: string | null;
-    next?: { action: "move" | "ask" | "wait" | "stay" | null; obstacle: string | null; in_ms: number | null };
+    failing_gate: string | null;
+    next: { action: "move" | "ask" | "wait" | "stay" | null; obstacle: string | null; in_ms: number | null };
     /** The time until the last user is served in the new region, and the parts that come on top of it. */
-    served?: { in_ms: number; on_top: string[] } | null;
+    served: { in_ms: number; on_top: string[] } | null;
     confirming_ms: number | null;
     confirm_ms: number;
     rto_ms: number | null;
@@ -212,9 +211,9 @@ interface Details {
     nodes: { name: string }[];
     regions: Votes[];
     mongo: ReplicaSet | null;
-    databases?: Database[];
+    databases: Database[];
     capacity: Capacity[];
-    users?: { result: string; text: string } | null;
+    users: { result: string; text: string } | null;
     explain: Explanation;
     operation: Operation | null;
     runs: Run[];
@@ -244,7 +243,7 @@ interface Explanation {
     gates: Gate[];
     loss: { text: string } | null;
     choices: string[];
-    choice_parts?: { words: string | null; command: string | null }[];
+    choice_parts: { words: string | null; command: string | null }[];
     unmade_checks: string[];
 }
 

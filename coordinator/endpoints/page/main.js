@@ -46,13 +46,12 @@ function oldBanner(group) {
             "Open another node's page, or run noctuactl status."], " "));
 }
 
-/** An older leader sends no parts. Its whole summary is shown as the statement. An old page repeats only urgent
- * news, because a calm summary may no longer be true. @param {Group} group */
+/** An old page repeats only urgent news, because a calm summary may no longer be true. @param {Group} group */
 function summaryParts(group) {
     if (groupSource.ageMs > OLD_MS && group.level !== "now") {
         return { statement: `No news from ${group.shown_by}.`, purpose: null, command: null };
     }
-    return group.summary_parts ?? { statement: group.summary, purpose: null, command: null };
+    return group.summary_parts;
 }
 
 /** Whether a concern shows this command too. A command for many services counts only if it is in the first card,

@@ -52,7 +52,7 @@ export function activeWord(service, place, group) {
 /** @param {Service} service @param {Place} place @param {Group} group @returns {[Tone, string]} */
 function standbyWord(service, place, group) {
     const isNext = service.target === place.region && group.has_quorum;
-    const wouldMove = ["move", "ask", "wait"].includes(service.next?.action ?? "");
+    const wouldMove = ["move", "ask", "wait"].includes(service.next.action ?? "");
     if (place.verdict === "down" || place.looks_down) {
         return ["bad", place.verdict === "down" ? "standby, down" : "standby, looks down"];
     }
@@ -113,11 +113,8 @@ function nextWords(service, now) {
             (operation.course?.held ? ", but held" : "") +
             (served && service.state === "moving" ? `, users served ${served}` : "");
     }
-    const { action = null, obstacle = null, in_ms: inMs = null } = service.next ?? {};
+    const { action, obstacle, in_ms: inMs } = service.next;
     const isDown = isInTrouble(service);
-    if (service.next === undefined && service.if_active_died !== null && !isDown) {
-        return `if its region died: ${service.if_active_died}`; // the leader runs an older version
-    }
     if (inMs !== null) {
         const [does, wouldDo] =
             action === "move" ? ["moves", "would move"] : ["asks for approval", "would ask for approval"];
