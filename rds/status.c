@@ -45,13 +45,8 @@ static void add_lag(struct rds_api *api, struct rds_facts *facts, json_t *answer
     if (facts->lag.value < 0) {
         return;
     }
-    if (rds_is_announced("lag_age_ms")) {
-        (void)json_object_set_new(answer, "lag_ms", json_integer((json_int_t)lag_ms));
-        (void)json_object_set_new(answer, "lag_age_ms", json_integer((json_int_t)age_ms));
-    } else { /* the standby may have received nothing since the measurement */
-        (void)json_object_set_new(answer, "lag_ms",
-                                  json_integer((json_int_t)lag_ms + (json_int_t)age_ms));
-    }
+    (void)json_object_set_new(answer, "lag_ms", json_integer((json_int_t)lag_ms));
+    (void)json_object_set_new(answer, "lag_age_ms", json_integer((json_int_t)age_ms));
 }
 
 static void add_secondary(struct rds_api *api, struct rds_facts *facts, uint64_t began_ms,
@@ -110,7 +105,7 @@ enum error_code rds_print_status(struct rds_api *api, const char *region, struct
         add_secondary(api, &facts, began_ms, answer, warnings);
     }
     add_obstacles(&facts, answer, warnings);
-    if (!rds_is_global(&facts) && rds_is_announced("one_way")) {
+    if (!rds_is_global(&facts)) {
         (void)json_object_set_new(answer, "one_way", json_true());
     }
     if (rds_is_announced("warnings")) {

@@ -31,7 +31,7 @@ def add_user(moto, tmp_path, spec, without=None):
     moto.call("iam", "put_user_policy", UserName=name, PolicyName="noctua", PolicyDocument=json.dumps(
         {"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Action": actions, "Resource": "*"}]}))
     key = moto.call("iam", "create_access_key", UserName=name)["AccessKey"]
-    return {**moto.keys(key["AccessKeyId"], key["SecretAccessKey"]), "NOCTUA_KEYS": "lag_age_ms"}
+    return moto.keys(key["AccessKeyId"], key["SecretAccessKey"])
 
 
 def put_lag(moto, metric, dimension, name, value):

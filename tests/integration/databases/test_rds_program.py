@@ -58,13 +58,11 @@ def test_a_metric_that_is_always_zero_is_never_read(version):
         assert "lag_ms" not in read(rds, WEST)
 
 
-def test_a_replica_is_one_way_and_an_older_node_gets_only_its_own_keys():
+def test_a_replica_is_one_way():
     with Rds() as rds:
         rds.set(lag_s=3)
         assert read(rds, EAST, REPLICA) == {"role": "primary", "followers": [WEST], "one_way": True, "warnings": []}
         assert read(rds, WEST, REPLICA)["lag_ms"] == 3000
-        old = read(rds, WEST, REPLICA, NOCTUA_KEYS="")
-        assert old.keys() == {"role", "lag_ms"} and old["lag_ms"] >= 123000
 
 
 @pytest.mark.parametrize("change, key, words", [
@@ -133,11 +131,11 @@ def test_only_the_primary_can_confirm_a_version_that_blocks_a_failover():
         assert obstacles(rds).keys() == {"switchover_obstacle"}
 
 
-def test_an_older_node_is_warned_of_what_it_cannot_be_told():
+def test_a_node_of_the_last_release_is_warned_of_what_it_cannot_be_told():
     with Rds(version="15.4") as rds:
         rds.versions[WEST] = "15.5"
-        reading = read(rds, WEST, NOCTUA_KEYS="role lag_ms obstacle warnings")
-        assert reading.keys() == {"role", "lag_ms", "warnings"}
+        reading = read(rds, WEST, NOCTUA_KEYS="role position lag_ms lag_age_ms followers obstacle one_way warnings")
+        assert reading.keys() == {"role", "lag_ms", "lag_age_ms", "warnings"}
         assert "upgrade Noctua" in reading["warnings"][0] and "15.5" in reading["warnings"][1]
 
 
