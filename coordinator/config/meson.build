@@ -24,7 +24,6 @@ config_dep = declare_dependency(
     'spec/doubts.c',
     'spec/literals.c',
     'spec/json_fields.c',
-    'spec/levels.c',
     'spec/mongo.c',
     'spec/own_zone.c',
     'spec/policy.c',

@@ -10,7 +10,6 @@
 #include "config/spec.h"
 #include "explain/group.h"
 #include "server_private.h"
-#include "config/spec_levels.h"
 
 /* "o*" leaves out a text that isn't valid UTF-8. */
 static json_t *finding_row(const struct finding *finding) {
@@ -107,24 +106,16 @@ static void word_refusal(const struct facts *facts, const char *what, struct ans
 }
 
 /* Whether every node of the group can read this spec. If not, `answer` gets the refusal, which
- * names the key and the older nodes. config/spec/levels.c has the rules of each feature level. */
-static bool is_readable_by_all(const struct facts *facts, const struct command_spec *c,
-                               struct answer *answer) {
-    struct error error = {ERROR_OK, ""};
-    enum error_code code =
-        spec_check_level(c->text, c->text_size, c->spec, facts->state->feature_level, &error);
-    if (code == ERROR_OK) {
+ * names the key and the older nodes. */
+static bool is_readable_by_all(const struct facts *facts, const struct spec *spec,
+                               const struct spec_findings *findings, struct answer *answer) {
+    const char *too_new = spec_find_too_new(spec, findings, facts->state->feature_level);
+    if (too_new == NULL) {
         return true;
-    }
-    if (code != ERROR_UNSUPPORTED) {
-        answer->exit_code = EXIT_CODE_INTERNAL;
-        answer->error_code = "LIMIT";
-        (void)TEXT_COPY(answer->message, error.message);
-        return false;
     }
     answer->exit_code = outcome_exit_code(CORE_NOT_SUPPORTED);
     answer->error_code = core_error_name(CORE_NOT_SUPPORTED);
-    word_refusal(facts, error.message, answer);
+    word_refusal(facts, too_new, answer);
     return false;
 }
 
@@ -171,7 +162,7 @@ static void check_against_state(const struct facts *facts, const struct command_
         findings_add(findings, FINDING_WARNING, 0, 0, "%s: %s", facts->node, warning);
     }
     answer->document = findings_document(facts, c->spec, findings);
-    if (!is_readable_by_all(facts, c, answer)) {
+    if (!is_readable_by_all(facts, c->spec, findings, answer)) {
         return;
     }
     enum core_error error = state_check_spec(facts->state, c);
@@ -268,7 +259,8 @@ void operator_spec_begin(struct operator_request *request, const struct facts *f
         return;
     }
     struct command_spec *c = &request->command->spec;
-    if (!parse(request, facts, &findings, c, &answer) || !is_readable_by_all(facts, c, &answer)) {
+    if (!parse(request, facts, &findings, c, &answer) ||
+        !is_readable_by_all(facts, c->spec, &findings, &answer)) {
         request_answer(request, &answer);
     } else if (!try_checks(request, on_tried)) {
         operator_command_propose(request);

@@ -328,3 +328,9 @@ enum error_code spec_parse(const char *text, size_t size_bytes, const char *file
     findings_sort(findings);
     return code;
 }
+
+const char *spec_find_too_new(const struct spec *spec, const struct spec_findings *findings,
+                              uint32_t level) {
+    return findings->newest_key_level > level ? findings->newest_key
+                                              : spec_beyond_level(spec, level);
+}

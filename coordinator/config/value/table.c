@@ -125,6 +125,15 @@ static void read_value(const struct value_row *row, const struct yaml_node *node
     }
 }
 
+static void note_level(const struct value_table *table, const struct value_row *row,
+                       struct spec_findings *findings) {
+    if (!level_has(findings->newest_key_level, row->feature)) {
+        findings->newest_key_level = feature_first_level(row->feature);
+        (void)snprintf(findings->newest_key, sizeof findings->newest_key, "`%s` of %s", row->key,
+                       table->what);
+    }
+}
+
 static bool read_group(const struct value_table *table, const char *prefix,
                        const struct yaml_node *mapping, void *into,
                        struct spec_findings *findings) {
@@ -148,6 +157,7 @@ static bool read_group(const struct value_table *table, const char *prefix,
         bool fits = TEXT_APPEND(path, "%s%s", prefix, node->key->text);
         const struct value_row *row = fits ? find_row(table, path) : NULL;
         if (row != NULL) {
+            note_level(table, row, findings);
             read_value(row, node, into, findings);
         } else if (TEXT_APPEND(path, ".") && first_row_below(table, path) != NULL) {
             fine = read_group(table, path, node, into, findings) && fine;

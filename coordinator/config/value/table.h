@@ -13,6 +13,7 @@
 #include "config/config.h"
 #include "config/findings.h"
 #include "config/tree.h"
+#include "core/features.h"
 
 enum value_type {
     VALUE_TEXT,           /* a char array */
@@ -33,6 +34,7 @@ enum value_type {
 struct value_row {
     const char *key; /* "listen.peer" is the key `peer` inside the mapping `listen` */
     enum value_type type;
+    enum feature feature; /* of a spec's key that the last release can't read */
     bool required, reloadable;
     bool unlisted;            /* released specs may have this key, but the manual leaves it out */
     bool may_be_null;         /* a required key must be written, but may have no value */

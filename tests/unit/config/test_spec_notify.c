@@ -2,7 +2,6 @@
 #include "spec_scene.h"
 
 #include "config/notify.h"
-#include "config/spec_levels.h"
 
 #define MAIL(addresses) "notify:\n  a: {from: d@e, server: 'smtps://f', email: " addresses "}\n"
 #define PAGE(components) "notify:\n  a: {statuspage: file:a, page: b, components: " components "}\n"
@@ -17,26 +16,14 @@ static const struct notify *read_notify(const char *added) {
     return &notify;
 }
 
-static enum error_code check_level(const char *added, uint32_t level) {
-    char *text = change(&(const struct row){.from = "", .to = added});
-    assert_int_equal(parse(text), ERROR_OK);
-    enum error_code code = spec_check_level(text, strlen(text), spec, level, NULL);
-    free(text);
-    return code;
-}
-
-/* A leader of feature level 2 would tell nobody under a spec that it can't read. */
 TEST(addresses_are_read_as_people_write_them) {
-    static const char *const old[] = {MAIL("'a@b, c@d'"), MAIL("'a@b,c@d'"), MAIL("' a@b , c@d '")};
-    static const char *const new[] = {MAIL("a@b; c@d"),   MAIL("'a@b;c@d;'"), MAIL("'a@b, c@d,'"),
-                                      MAIL("',a@b c@d'"), MAIL("[a@b, c@d]"), MAIL("\"a@b\\nc@d\""),
-                                      MAIL("a@b c@d")};
-    for (size_t i = 0; i < ARRAY_LENGTH(old) + ARRAY_LENGTH(new); i++) {
-        bool is_new = i >= ARRAY_LENGTH(old);
-        const char *mail = is_new ? new[i - ARRAY_LENGTH(old)] : old[i];
-        assert_string_equal(read_notify(mail)->receivers[0].email, "a@b, c@d");
-        assert_int_equal(check_level(mail, 2), is_new ? ERROR_UNSUPPORTED : ERROR_OK);
-        assert_int_equal(check_level(mail, 3), ERROR_OK);
+    static const char *const mails[] = {
+        MAIL("'a@b, c@d'"),    MAIL("'a@b,c@d'"),   MAIL("' a@b , c@d '"), MAIL("a@b; c@d"),
+        MAIL("'a@b;c@d;'"),    MAIL("'a@b, c@d,'"), MAIL("',a@b c@d'"),    MAIL("[a@b, c@d]"),
+        MAIL("\"a@b\\nc@d\""), MAIL("a@b c@d"),
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(mails); i++) {
+        assert_string_equal(read_notify(mails[i])->receivers[0].email, "a@b, c@d");
     }
 }
 

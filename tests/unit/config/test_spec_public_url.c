@@ -1,8 +1,6 @@
 /* `public_url` of a service. */
 #include "spec_scene.h"
 
-#include "config/spec_levels.h"
-
 #define VALUES "{us-east-1: 192.0.2.1, us-west-2: 192.0.2.2}"
 #define DNS                                                                                        \
     "dns: {zone: Z1, records: {shop.test: {type: A, values: " VALUES "}, "                         \
@@ -112,9 +110,7 @@ TEST(mistakes_are_named_without_the_password) {
 }
 
 TEST(it_needs_feature_level_4) {
-    struct error error;
     (void)parse_quietly("https://shop.test", DNS);
-    assert_int_equal(spec_check_level(text, strlen(text), spec, 3, &error), ERROR_UNSUPPORTED);
     assert_string_equal(spec_beyond_level(spec, 3), "`public_url`");
-    assert_int_equal(spec_check_level(text, strlen(text), spec, 4, &error), ERROR_OK);
+    assert_null(spec_beyond_level(spec, 4));
 }

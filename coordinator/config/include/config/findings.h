@@ -27,6 +27,10 @@ struct spec_findings {
     uint32_t count;
     uint32_t left_out; /* how many findings didn't fit into `items` */
     uint32_t error_count, warning_count;
+    /* The text's key with the highest feature level, as in "`errors` of a check". The level is 0 if
+     * the last release knows every key. */
+    char newest_key[FINDING_MESSAGE_SIZE];
+    uint32_t newest_key_level;
 };
 
 void findings_init(struct spec_findings *findings, const char *file_name);

@@ -18,6 +18,11 @@
 enum error_code spec_parse(const char *text, size_t size_bytes, const char *file_name,
                            struct spec *ret, struct spec_findings *findings);
 
+/* Names a key or a value that nodes of this feature level can't read, or returns NULL. `spec` and
+ * `findings` come from spec_parse. The text counts too, because each leader parses it again. */
+const char *spec_find_too_new(const struct spec *spec, const struct spec_findings *findings,
+                              uint32_t level);
+
 /* Finds two regions that may serve and that a check probes at the same place, so that the check
  * gives both the same health. False: the check tells all regions apart. */
 bool spec_find_same_url(const struct spec *spec, uint32_t service, uint32_t check,

@@ -291,8 +291,8 @@ uint32_t spec_record_set_count(const struct spec *spec, uint32_t service, uint32
  * they can read all of it. Such a spec must not be committed, because those nodes would stop at its
  * log entry.
  *
- * Only state_apply calls this function directly. Other code calls spec_check_level
- * (config/spec_levels.h), which also checks the spec's text. */
+ * Only state_apply calls this function directly. Other code calls spec_find_too_new
+ * (config/spec.h), which also checks the spec's text. */
 const char *spec_beyond_level(const struct spec *spec, uint32_t level);
 
 /* Checks the rules that every committed spec keeps, whichever node parsed it: counts, enums and
