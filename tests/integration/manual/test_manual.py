@@ -17,6 +17,7 @@ RELEASED_LINKS = [
     "reference/limits.md", "security.md", "start.md#if-something-fails", "topics/aws.md#discard-the-group",
     "topics/databases.md", "topics/dns.md#an-own-zone", "topics/dns.md#the-latch", "topics/messages.md",
     "topics/mongodb.md", "topics/mongodb-recovery.md#by-hand", "topics/old-groups.md#undo-a-mistaken-recovery",
+    "topics/old-groups.md#an-upgrade-that-waits",
 ]
 
 
