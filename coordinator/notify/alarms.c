@@ -14,15 +14,12 @@
 /* After this long, the probes have an opinion if they can form one at all. */
 #define HAS_PROBED_MS 60000
 #define RUNS_AGAIN_MS 12000 /* By this time, a full disk would have stopped the node again. */
-#define UPGRADE_MS 60000
-#define FROZEN_MS 5000 /* between two rounds */
+#define FROZEN_MS 5000      /* between two rounds */
 
 /* A node can judge these alarms without a quorum, and before it has caught up. */
 #define OWN_ALARMS                                                                                 \
     (ALARM_BIT(ALARM_NO_QUORUM) | ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_CERTIFICATE) |           \
      ALARM_BIT(ALARM_STATE_DAMAGED))
-/* Before feature level 3, each of these alarms had a single incident for all services. */
-#define OLD_ALARMS (ALARM_BIT(ALARM_DOWN) - 1)
 
 struct alarm_round {
     struct alarms *alarms;
@@ -41,43 +38,6 @@ static bool can_judge_all_services(const struct facts *facts, enum alarm alarm) 
         can = concerns_can_tell(facts, alarm, s);
     }
     return can;
-}
-
-/* --- the incident keys of the previous version --- */
-
-static bool is_in_upgrade(const struct alarms *alarms, uint64_t now_ms) {
-    return alarms->upgrade_ms != 0 && now_ms - alarms->upgrade_ms < UPGRADE_MS;
-}
-
-/* Inherits the alarm's incident under the previous version's key. No cause is ever noted under that
- * key, so the incident soon ends. */
-static void end_old_key(struct alarms *alarms, enum alarm alarm) {
-    const struct incident old = {
-        .key = {alarm, ""}, .holds = true, .known = {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
-    if ((alarms->old_keys & ALARM_BIT(alarm)) != 0) {
-        alarms->old_keys &= ~ALARM_BIT(alarm);
-        pager_inherit(alarms->pager, &old);
-    }
-}
-
-/* Tracks which keys of the previous version may still be open at the receivers. A key may be open
- * if its alarm holds at any time during the upgrade: a node that has just started may take a few
- * rounds to find the cause again. A new leader may also succeed a leader of the previous version,
- * and must then end that leader's keys. */
-static void note_old_keys(struct alarms *alarms, const struct facts *facts) {
-    uint32_t level = facts->state->feature_level;
-    /* The previous version's level is the last without the feature. A new group goes from level 1
-     * straight to the newest. */
-    bool is_mixed = facts->was_caught_up && level_adds(level + 1, FEATURE_INCIDENTS);
-    if (is_mixed || (alarms->upgrade_ms != 0 &&
-                     (!facts->was_caught_up || !level_has(level, FEATURE_INCIDENTS)))) {
-        alarms->upgrade_ms = facts->now_ms;
-    }
-    for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT; alarm++) {
-        if (alarm_judge(alarm) == ALARM_BY_LEADER && !facts->leads) {
-            alarms->old_keys |= ALARM_BIT(alarm) & OLD_ALARMS;
-        }
-    }
 }
 
 /* --- the causes that hold now --- */
@@ -152,9 +112,6 @@ static void note_concern(void *context, const struct concern *concern) {
         .statement_length = statement_length,
     };
     incidents_note(&round->alarms->incidents, &cause, round->facts->now_ms);
-    if (of_service && is_in_upgrade(round->alarms, round->facts->now_ms)) {
-        end_old_key(round->alarms, concern->alarm);
-    }
 }
 
 /* Returns the alarms that this round judges, as bits. `not_ready` is expensive to judge, so most
@@ -211,10 +168,11 @@ static bool is_incident_over(void *context, const struct incident_key *key) {
                                    state_find_service(facts->state, key->subject));
 }
 
-static void end_stopped(struct alarms *alarms, enum incident_known by_chat) {
-    const struct incident stopped = {.key = {ALARM_STOPPED, ""},
-                                     .holds = true,
-                                     .known = {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD, by_chat}};
+static void end_stopped(struct alarms *alarms) {
+    const struct incident stopped = {
+        .key = {ALARM_STOPPED, ""},
+        .holds = true,
+        .known = {INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD, INCIDENT_MAYBE_TOLD}};
     pager_inherit(alarms->pager, &stopped);
     pager_end(alarms->pager, &stopped.key);
 }
@@ -243,7 +201,7 @@ static void check_last_word(struct alarms *alarms, uint64_t now_ms) {
         return;
     }
     if (alarms->was_paged) {
-        end_stopped(alarms, INCIDENT_MAYBE_TOLD);
+        end_stopped(alarms);
     }
     alarms->last_word_ms = now_ms;
     alarms->is_checking = true;
@@ -262,12 +220,7 @@ void alarms_begin(struct alarms *alarms, uint64_t now_ms) {
     incidents_init(&alarms->incidents, alarms->pager, now_ms);
     last_word_prepare(alarms->config);
     alarms->last_word_ms = now_ms;
-    alarms->old_keys = OLD_ALARMS;
-    if (!incident_memory_recall(alarms)) {
-        alarms->upgrade_ms = now_ms;
-        /* The previous version didn't record whether it paged `stopped`. */
-        end_stopped(alarms, INCIDENT_UNTOLD);
-    }
+    incident_memory_recall(alarms);
     pager_set_saver(alarms->pager, save_incidents, alarms);
 }
 
@@ -293,7 +246,6 @@ void alarms_judge(struct alarms *alarms, const struct facts *facts) {
     incident_memory_inherit(alarms, facts);
     concerns_of_alarms(facts, round.judged, note_concern, &round);
     incidents_settle(&alarms->incidents, facts->now_ms, is_incident_over, &round);
-    note_old_keys(alarms, facts);
     check_last_word(alarms, facts->now_ms);
     pager_send(alarms->pager);
     if (facts->leads) {

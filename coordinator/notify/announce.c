@@ -128,8 +128,7 @@ static void on_all_told(void *context, const struct receiver_answer *answers, ui
  * isn't committed. Only the first and the last message of an incident are committed, so that a
  * later leader can continue from there. */
 static uint32_t number_of_step(const struct subject *subject, const struct message *message) {
-    if (!state_has(subject->state, FEATURE_RUN_MESSAGES) ||
-        message_incident_of(subject->run).id == 0) {
+    if (message_incident_of(subject->run).id == 0) {
         return MESSAGE_NONE;
     }
     if (message->kind == MESSAGE_INITIAL) {

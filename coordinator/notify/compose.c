@@ -134,7 +134,8 @@ static void describe_progress(const struct state *state, const struct execution 
 static bool is_resolved_too_soon(const struct subject *subject, uint32_t number) {
     const struct execution *execution = &service_of(subject)->execution;
     return message_kind_of(subject->state, subject->service, number) == MESSAGE_RESOLUTION &&
-           execution->has_stages && execution->to < subject->state->spec.region_count &&
+           execution_kind_moves(execution->kind) &&
+           execution->to < subject->state->spec.region_count &&
            !standing_is_alive(standing_of(subject->state, subject->service, execution->to));
 }
 

@@ -25,7 +25,7 @@ static void inherit_all(struct alarms *alarms, struct incident_list *list) {
     *list = (struct incident_list){NULL, 0};
 }
 
-bool incident_memory_recall(struct alarms *alarms) {
+void incident_memory_recall(struct alarms *alarms) {
     struct buffer *saved = &alarms->memory.saved;
     struct incident_list list;
     struct error error;
@@ -38,7 +38,6 @@ bool incident_memory_recall(struct alarms *alarms) {
     } else if (code != ERROR_NOT_FOUND) {
         LOG_EVENT(INCIDENTS_NOT_KEPT, LOG_TEXT("why", error.message));
     }
-    return code != ERROR_NOT_FOUND;
 }
 
 void incident_memory_store_leader_list(struct alarms *alarms, uint64_t from, const uint8_t *bytes,

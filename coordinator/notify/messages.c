@@ -234,7 +234,7 @@ static void send_for_service(struct messages *messages, const struct state *stat
     }
     send_to_receivers(messages, &subject);
     messages_send_observations(messages, state, subject.service);
-    for (uint32_t i = 0; i < state->run_count && state_has(state, FEATURE_RUN_MESSAGES); i++) {
+    for (uint32_t i = 0; i < state->run_count; i++) {
         subject.run = &state->runs[i];
         if (text_equal(subject.run->service, own->name)) {
             send_to_receivers(messages, &subject);
@@ -262,7 +262,7 @@ bool messages_read_notify(struct messages *messages) {
 
 void messages_send_due(struct messages *messages, bool leads) {
     const struct state *state = replica_state(messages->replica);
-    if (!leads || !state_has(state, FEATURE_MOVE_MESSAGES)) {
+    if (!leads) {
         outbox_drop(messages);
         messages->trouble_count = 0;
         return;

@@ -155,8 +155,7 @@ static struct execution *begin_move(struct scene *scene) {
                                     .phase = EXECUTION_RUNNING,
                                     .epoch = 3,
                                     .from = 1,
-                                    .automatic = true,
-                                    .has_stages = true};
+                                    .automatic = true};
     scene->subject.run = NULL;
     return execution;
 }

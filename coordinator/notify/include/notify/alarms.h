@@ -46,8 +46,6 @@ struct alarms {
     uint64_t last_word_ms;  /* when the node last checked whether `stopped` was paged */
     uv_work_t last_word_work;
     bool is_checking, was_paged; /* another thread has `was_paged` while `is_checking` */
-    uint64_t upgrade_ms;         /* when the previous version may last have paged; 0 if it hasn't */
-    uint64_t old_keys;           /* the alarms whose key of that version may be open, as bits */
 };
 
 /* A node that has run for this long has heard from the leader, if there is one. */
@@ -69,9 +67,8 @@ void alarms_finish(struct alarms *alarms);
 /* Stores the list of open incidents that the leader `from` has sent. */
 void incident_memory_store_leader_list(struct alarms *alarms, uint64_t from, const uint8_t *bytes,
                                        size_t size_bytes);
-/* Inherits the incidents that the previous process left open. Returns false if that process was of
- * a version that kept no list. */
-bool incident_memory_recall(struct alarms *alarms);
+/* Inherits the incidents that the previous process left open. */
+void incident_memory_recall(struct alarms *alarms);
 /* Inherits the incidents of a node that has stopped leading. */
 void incident_memory_inherit(struct alarms *alarms, const struct facts *facts);
 enum leaders_word { LEADER_IS_SILENT, LEADER_SAYS_OPEN, LEADER_SAYS_OVER };
