@@ -86,7 +86,7 @@ static void fill_documents(struct publisher *publisher, const struct facts *fact
 bool publisher_store_leader_document(struct publisher *publisher, const char *service,
                                      uint64_t asked_ms, uint64_t now_ms, const char *text) {
     uint32_t found = state_find_service(publisher->state, service);
-    if ((service[0] != '\0' && found == NONE_INDEX) || !document_page_is_reduced(text)) {
+    if (service[0] != '\0' && found == NONE_INDEX) {
         return false;
     }
     struct web_document *document =

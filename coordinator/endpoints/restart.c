@@ -38,7 +38,6 @@ struct restart {
     struct buffer newest, next;   /* the newest answers, and a buffer for building the next */
     uint64_t newest_log_index;    /* the newest answers hold since this entry at the latest */
     bool is_stored;               /* the newest answers are published and were passed to the file */
-    bool has_checksum;            /* the file gets one */
     uint64_t stored_ms;           /* CLOCK_BOOTTIME of the last write */
     struct routes_time published; /* when the answers were last published */
     uint64_t age_ms;              /* facts_age_ms at that time */
@@ -175,9 +174,7 @@ static void write_routes_file(struct restart *restart) {
     struct buffer content;
     buffer_init(&content, ROUTES_FILE_MAX_BYTES);
     routes_encode(&record, &content);
-    if (restart->has_checksum) {
-        (void)checksum_append(&content);
-    }
+    (void)checksum_append(&content);
     if (!content.failed) {
         background_file_replace(restart->file, &content);
     }
@@ -207,9 +204,13 @@ bool restart_store_routes(struct restart *restart, const struct facts *facts) {
     if (status.durable_log_index < restart->newest_log_index) {
         return false;
     }
+    /* Until the group has reached the floor, the node may go back to a version that can't read the
+     * file's checksum. */
+    if (facts->state->feature_level < FEATURE_LEVEL_FLOOR) {
+        restart->is_stored = false;
+        return true;
+    }
     restart->age_ms = facts_age_ms(facts);
-    /* Older versions would refuse a file with a checksum. */
-    restart->has_checksum = state_has(facts->state, FEATURE_CHECKSUMS);
     restart->published = (struct routes_time){facts->wall_ms, facts->now_ms};
     if (!restart->is_stored || facts->now_ms - restart->stored_ms >= STORE_EVERY_MS) {
         write_routes_file(restart);

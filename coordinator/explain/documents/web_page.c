@@ -23,8 +23,6 @@
 #include "explain/words.h"
 #include "withheld.h"
 
-#define REDUCED_KEY "own_words_only"
-
 /* Returns the rows of the array `list` in `document`, each reduced to `keys`. Releases the caller's
  * reference to `document`. */
 static json_t *pick_rows(json_t *document, const char *list, const char *keys) {
@@ -344,14 +342,10 @@ json_t *document_page(const struct facts *facts, const char *service, const char
     json_t *page =
         service[0] == '\0' ? web_page_of_group(shown) : web_page_of_service(shown, service_index);
     document_set(page, "shown_by", document_text(shown_by));
-    document_set(page, REDUCED_KEY, document_bool(true));
+    /* A follower of 0.7.0 drops a leader's document that lacks this key. */
+    document_set(page, "own_words_only", document_bool(true));
     open_facts_finish(&open);
     return page;
-}
-
-bool document_page_is_reduced(const char *text) {
-    /* Inside a JSON string, these quotes would be escaped. */
-    return strstr(text, "\"" REDUCED_KEY "\":true") != NULL;
 }
 
 uint64_t document_page_calm_index(const char *text) {

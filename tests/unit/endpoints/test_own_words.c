@@ -4,7 +4,6 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "endpoints/publisher.h"
 #include "explain/open_facts.h"
 #include "explain/own_words.h"
 #include "explain/page.h"
@@ -217,16 +216,12 @@ TEST(test_a_missing_backup_has_no_key, SHOWN) {
     open_facts_finish(&open);
 }
 
-TEST(test_a_follower_refuses_the_page_of_an_older_leader, SHOWN) {
+/* A follower of 0.7.0 drops a page without these bytes. */
+TEST(test_a_page_says_that_it_has_only_own_words, SHOWN) {
     struct facts facts;
-    static struct publisher publisher;
-    publisher.state = group.state;
     scene_facts(&group, LEADER_PLACE, &facts);
     keep(document_page(&facts, "", "n1"));
     char *text = json_dumps(document, JSON_COMPACT);
-    assert_false(
-        publisher_store_leader_document(&publisher, "", 1, 2, "{\"summary\":\"" MARK "\"}"));
-    assert_true(publisher_store_leader_document(&publisher, "", 1, 2, text));
+    assert_non_null(strstr(text, "\"own_words_only\":true"));
     free(text);
-    publisher_finish(&publisher);
 }

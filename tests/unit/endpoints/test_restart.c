@@ -1,12 +1,13 @@
 /* What a node stores of its routing answers, and what its next process makes of that. The test
  * plays the replica and the file. */
 #include "test.h"
+#include "base/checksum.h"
 #include "endpoints/routes.h"
 #include "endpoints/restart.h"
 #include "replica/background_file.h"
 #include "replica/replica.h"
 
-static struct state empty_state;
+static struct state empty_state = {.feature_level = FEATURE_LEVEL_FLOOR};
 static struct buffer stored;
 static uint64_t now_ms, began_ms;
 static bool has_quorum, is_damaged;
@@ -51,7 +52,7 @@ enum error_code background_file_create(const char *directory, const char *name,
                                        struct buffer *content, struct background_file **ret_file,
                                        struct error *error) {
     (void)directory, (void)name, (void)error;
-    buffer_append_text(content, stored.data == NULL ? "" : stored.data);
+    buffer_append(content, stored.data == NULL ? "" : stored.data, stored.size_bytes);
     *ret_file = NULL;
     return ERROR_OK;
 }
@@ -59,7 +60,7 @@ enum error_code background_file_create(const char *directory, const char *name,
 void background_file_replace(struct background_file *file, struct buffer *content) {
     (void)file;
     buffer_clear(&stored);
-    buffer_append_text(&stored, content->data);
+    buffer_append(&stored, content->data, content->size_bytes);
 }
 
 void background_file_destroy(struct background_file *file) {
@@ -117,4 +118,35 @@ TEST(test_a_node_repeats_its_answers_for_a_minute) {
 TEST(test_a_slow_end_counts_as_time_away) {
     assert_true(repeats_after(30000, 20000));
     assert_false(repeats_after(55000, 20000));
+}
+
+/* Lets a node with a quorum run and end at this feature level. */
+static void run_at_level(uint32_t level) {
+    buffer_init(&stored, 0);
+    now_ms = 1000000;
+    empty_state.feature_level = level;
+    struct restart *restart = start(true);
+    assert_true(publish(restart));
+    restart_store_last_routes(restart);
+    restart_destroy(restart);
+    empty_state.feature_level = FEATURE_LEVEL_FLOOR;
+}
+
+/* The node may still go back to a version that can't read the checksum. */
+TEST(test_nothing_is_stored_below_the_floor) {
+    run_at_level(FEATURE_LEVEL_FLOOR - 1);
+    assert_int_equal(stored.size_bytes, 0);
+    buffer_finish(&stored);
+}
+
+TEST(test_a_file_gets_a_checksum_but_is_read_without_one) {
+    run_at_level(FEATURE_LEVEL_FLOOR);
+    size_t written_bytes = stored.size_bytes;
+    assert_true(checksum_strip(stored.data, &stored.size_bytes));
+    assert_true(stored.size_bytes < written_bytes);
+    struct restart *restart = start(false);
+    now_ms += ROUTES_ALONE_MS;
+    assert_true(publish(restart));
+    restart_destroy(restart);
+    buffer_finish(&stored);
 }

@@ -23,10 +23,6 @@ json_t *document_status_for_http(const struct facts *facts);
 /* Like document_timed_event, but without the text of other systems. */
 json_t *document_event_for_http(const struct state *state, uint64_t number);
 
-/* Whether the text of a document from document_page was made under the rule that the port shows no
- * text from other systems. A leader with version 0.4.0 sends documents that weren't. */
-bool document_page_is_reduced(const char *text);
-
 /* If `text` is a document of the group that has no urgent concern, returns the index of the last
  * log entry that it knows. Otherwise returns UINT64_MAX. */
 uint64_t document_page_calm_index(const char *text);
