@@ -520,16 +520,17 @@ void task_await_capacity(struct task *task, uint32_t service) {
     }
     const struct service *s = &state->services[service];
     bool users_never_left = execution->turn == TURN_UNDO && move_users_region(s) == execution->to;
-    bool is_allowed = execution->is_ruled && move_allowance(s) == ALLOW_ALL;
+    bool moves = execution_kind_moves(execution->kind);
+    bool is_allowed = moves && move_allowance(s) == ALLOW_ALL;
     task_begin(task);
     if (prepares && hopeless > 0) {
         task_propose_outcome(task, service, STEP_REFUSED, missing);
     } else if (rising > 0 && !users_never_left && !is_allowed) {
         (void)TEXT_COPY(task->trouble, missing);
         task_end(task, TASK_WAIT_MS);
-    } else if (execution->is_ruled && prepares && capacity_awaits_checks(state, service)) {
+    } else if (moves && prepares && capacity_awaits_checks(state, service)) {
         task_propose_outcome(task, service, STEP_REFUSED, CAPACITY_CHECKS_FAIL);
-    } else if (execution->is_ruled && hopeless > 0) {
+    } else if (moves && hopeless > 0) {
         task->trouble[0] = '\0';
         task_propose_short(task, service, STEP_CAUSE_TOO_FEW, missing);
     } else {

@@ -159,11 +159,7 @@ static const char *target_fence_name(const struct driver_target *target) {
 
 /* Checks what was read from the target, and fills in the fields of the log entry INTENT. Returns an
  * error if the step must not begin. If the reason is that the fence is missing or wrong, also sets
- * *ret_cause.
- *
- * Take care when rewording the error messages. Below feature level 4, the log doesn't store the
- * cause. cause_of_refusal (explain/judge/target_advice.c) then derives the cause by searching
- * the message for "there is no fence " and "fence". */
+ * *ret_cause. */
 static enum error_code prepare_intent(struct task *task, uint32_t service,
                                       const struct driver_target *target,
                                       const struct driver_reading *reading,

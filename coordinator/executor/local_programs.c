@@ -218,8 +218,7 @@ struct checked {
 };
 
 static void note_fault(struct local_programs *programs, const char *name, const char *cause) {
-    if (state_has(programs->state, FEATURE_REPORTED_CAUSES) &&
-        programs->fault_count < REPORT_PROGRAM_FAULT_MAX) {
+    if (programs->fault_count < REPORT_PROGRAM_FAULT_MAX) {
         struct report_program_fault *fault = &programs->faults[programs->fault_count++];
         (void)TEXT_COPY(fault->name, name);
         (void)TEXT_COPY(fault->cause, cause);
@@ -260,9 +259,8 @@ static bool lacks_program(struct local_programs *programs, const char *command,
  * from where they go into the node's reports. */
 static void check_programs(struct local_programs *programs, const struct state *state) {
     uint64_t now_ms = clock_boottime_ms(programs->clock);
-    if (!state_has(state, FEATURE_PROGRAM_NODES) ||
-        (programs->checked_spec_index == state->spec_index &&
-         now_ms - programs->checked_ms < CHECK_EVERY_MS)) {
+    if (programs->checked_spec_index == state->spec_index &&
+        now_ms - programs->checked_ms < CHECK_EVERY_MS) {
         return;
     }
     struct checked checked = {.count = 0};

@@ -59,7 +59,7 @@ static bool is_in_doubt(const struct task *task, uint32_t service, uint64_t now_
         task->trouble[0] != '\0' || (task->busy && now_ms - task->begun_ms >= OVERDUE_MS);
     return step->kind == STEP_DNS && is_unanswered && is_overdue && !task->has_read_change &&
            target_kinds[step_target_kind(state, service, task->step)].needs_sync &&
-           state->services[service].execution.is_ruled;
+           execution_kind_moves(state->services[service].execution.kind);
 }
 
 void executor_look_out(struct executor *executor) {

@@ -184,9 +184,7 @@ void task_propose_outcome(struct task *task, uint32_t service, enum step_phase o
 
 void task_propose_refusal(struct task *task, uint32_t service, enum step_cause cause,
                           const char *detail) {
-    bool is_recorded = state_has(executor_state(task->executor), FEATURE_STEP_CAUSES);
-    propose_outcome(task, service, STEP_REFUSED, is_recorded ? cause : STEP_CAUSE_UNRECORDED,
-                    detail);
+    propose_outcome(task, service, STEP_REFUSED, cause, detail);
 }
 
 void task_propose_short(struct task *task, uint32_t service, enum step_cause cause,

@@ -403,20 +403,6 @@ TEST(test_a_cold_standby_takes_over_late_from_a_dead_region, SCALED) {
     assert_int_equal(group_service(&scene->group)->active, WEST);
 }
 
-TEST(test_at_level_4_a_cold_standby_that_fails_takes_no_users_from_a_living_region, SCALED) {
-    struct scene *scene = *state;
-    scene->group.state->feature_level = scene->group.supports = 4;
-    begin_cold_failover(scene);
-    survivors_see(scene, EAST, OPINION_UP);
-    play_api(scene, READY_WITHIN_MS + 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
-    assert_true(execution_is_open(group_execution(&scene->group))); /* it may only blink */
-    tick_after(scene, 0);
-    tick_after(scene, 30000);
-    assert_int_equal(group_execution(&scene->group)->result, RESULT_CANCELLED);
-    assert_int_equal(group_service(&scene->group)->last_move_end_ms, 0);
-    assert_int_equal(group_service(&scene->group)->active, EAST);
-}
-
 static void expect_peak(struct scene *scene, const struct capacity_seen *seen, uint32_t peak) {
     const struct poller_options options = {
         .loop = &scene->loop,

@@ -273,15 +273,6 @@ TEST(test_a_move_never_expects_no_fence, PLAYED) {
     refused_at_intent(scene, STEP_CAUSE_NO_FENCE, "run noctuactl adopt nocturnal first");
 }
 
-TEST(test_no_cause_is_proposed_below_feature_level_4, PLAYED) {
-    struct scene *scene = *state;
-    scene->group.state->feature_level = 3;
-    the_target(scene)->fence_present = false;
-    begin_move(scene);
-    scene_answer(scene, scene_read(scene));
-    refused_at_intent(scene, STEP_CAUSE_UNRECORDED, "there is no fence");
-}
-
 TEST(test_another_groups_fence, PLAYED) {
     struct scene *scene = *state;
     (void)TEXT_COPY(the_target(scene)->fence, "staging/nocturnal/5.1/0");

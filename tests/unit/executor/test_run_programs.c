@@ -46,7 +46,7 @@ TEST(test_a_beginning_is_committed_once, ADOPTED) {
     assert_int_equal(proposed(*state), RUN_STEP_WAITING);
     assert_string_equal(said.detail, "its words");
     (void)arrange(*state, RUN_STEP_STARTED);
-    run.steps[0].start_index = 0; /* older nodes couldn't read the entry */
+    run.steps[0].start_index = 0; /* as old releases have stored it */
     assert_int_equal(proposed(*state), RUN_STEP_WAITING);
 }
 

@@ -111,7 +111,6 @@ static bool ends_latched_move(uint64_t ago_ms, enum answers_result answers) {
     group_open_adopted(&leading.group);
     struct state *state = leading.group.state;
     leading.state = state;
-    state->feature_level = 3;
     spec_add_latch(&state->spec);
     assert_int_equal(group_move(&leading.group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     struct execution *execution = &state->services[0].execution;
