@@ -71,8 +71,7 @@ static void propose_lost_leases(struct outage_watch *watch) {
     struct poller *poller = &watch->poller;
     const struct state *state = poller_state(poller);
     const struct quorum_gap gap = watch->gap;
-    if (gap.term != poller->term || gap.length_ms == 0 || gap.length_ms > gap.end_wall_ms ||
-        !state_has(state, FEATURE_QUORUM_OUTAGES)) {
+    if (gap.term != poller->term || gap.length_ms == 0 || gap.length_ms > gap.end_wall_ms) {
         return;
     }
     watch->gap.length_ms = 0;

@@ -1,8 +1,8 @@
 /* The report that every node sends to the leader. This file collects its parts from the modules,
  * and on the leader it answers the reports that ask for leases.
  *
- * A leader of an older version refuses a report with a field that it doesn't know, so newer fields
- * stay empty until the group has reached their feature level. */
+ * A leader of the last release refuses a report with a field that it doesn't know, so a new field
+ * stays empty until the group has reached its feature level. */
 #include "main/node.h"
 
 #include <stdlib.h>
@@ -32,23 +32,20 @@ static void report_links(struct noctuad *node, const struct replica_status *stat
         }
         if (lost_ms != 0) {
             report->lost_links[report->lost_link_count++] =
-                (struct lost_link){state->nodes[n].id, now_ms - lost_ms,
-                                   !is_in_peers && state_has(state, FEATURE_REGION_CORRECTION)};
+                (struct lost_link){state->nodes[n].id, now_ms - lost_ms, !is_in_peers};
         }
     }
 }
 
 static void report_reach(struct noctuad *node, const struct replica_status *status,
                          struct report *report) {
-    report->tells_reach = state_has(node->state, FEATURE_REACH);
-    report->pages = report->tells_reach && config_has_alarm(&node->config);
+    report->tells_reach = true;
+    report->pages = config_has_alarm(&node->config);
     report->lost_link_count = 0;
     report->route_count = 0;
-    if (report->tells_reach) {
-        report_links(node, status, report);
-        reach_watch_add_to_report(node->reach_watch, report);
-        receiver_reach_add_to_report(node->receiver_reach, node->alarms.pager, report);
-    }
+    report_links(node, status, report);
+    reach_watch_add_to_report(node->reach_watch, report);
+    receiver_reach_add_to_report(node->receiver_reach, node->alarms.pager, report);
 }
 
 /* Fills in the report's header: which node reports, and how much of the log it has applied. */
@@ -64,12 +61,6 @@ static void begin_report(struct noctuad *node, const struct replica_status *stat
     report->node_id = status->id;
     report->boot = status->boot;
     report->sequence = sequence;
-    /* Older versions compare the nodes' states by this hash, and not by audits (replica/audit.c).
-     * Computing it takes milliseconds for a large state, so add it only if no log entry was applied
-     * since the last report. */
-    if (!state_has(state, FEATURE_AUDITS) && report->applied_index == state->applied_index) {
-        replica_digest(node->replica, &report->digest_index, report->digest);
-    }
     report->applied_index = state->applied_index;
     report->spec_index = state->spec_index;
     report->service_count = state->spec.service_count;
@@ -82,31 +73,19 @@ static void begin_report(struct noctuad *node, const struct replica_status *stat
 }
 
 static void report_own_troubles(const struct noctuad *node, struct report *report) {
-    uint32_t level = node->state->feature_level;
     int64_t days = tls_identity_days_left(node->identity, report->wall_ms);
     report->certificate_days = days < 0 ? 0 : (uint32_t)days;
-    (void)TEXT_COPY(report->certificate_trouble,
-                    level_has(level, FEATURE_REPORTED_CAUSES) ? node->certificate_trouble : "");
-    if (level_has(level, FEATURE_REPORTED_FILES)) {
-        (void)TEXT_COPY(report->expiring, tls_identity_expiring(node->identity));
-        report->has_refused_files = node->has_refused_files;
-        report->has_broken_config = node->has_broken_config;
-        report->has_older_crl = node->has_older_crl;
-    }
-    if (level_has(level, FEATURE_REPORTED_RESTARTS)) {
-        (void)TEXT_COPY(report->key_for_restart, node->key_for_restart);
-    }
-    (void)TEXT_COPY(report->unread_secret,
-                    level_has(level, FEATURE_UNREAD_SECRETS) ? node->alarms.unread_secret : "");
-    report->unwritable_latches =
-        level_has(level, FEATURE_LATCH) ? latch_watch_unwritable(node->latch_watch) : 0;
-    report->disk_is_full =
-        level_has(level, FEATURE_REPORTED_TROUBLES) && replica_disk_is_full(node->replica);
-    report->has_other_members =
-        level_has(level, FEATURE_REGION_CORRECTION) && replica_has_other_members(node->replica);
-    report->abstains_without = level_has(level, FEATURE_REPORTED_TROUBLES)
-                                   ? control_needed_regions(&node->config, node->state)
-                                   : 0;
+    (void)TEXT_COPY(report->certificate_trouble, node->certificate_trouble);
+    (void)TEXT_COPY(report->expiring, tls_identity_expiring(node->identity));
+    report->has_refused_files = node->has_refused_files;
+    report->has_broken_config = node->has_broken_config;
+    report->has_older_crl = node->has_older_crl;
+    (void)TEXT_COPY(report->key_for_restart, node->key_for_restart);
+    (void)TEXT_COPY(report->unread_secret, node->alarms.unread_secret);
+    report->unwritable_latches = latch_watch_unwritable(node->latch_watch);
+    report->disk_is_full = replica_disk_is_full(node->replica);
+    report->has_other_members = replica_has_other_members(node->replica);
+    report->abstains_without = control_needed_regions(&node->config, node->state);
 }
 
 void node_see_leader(struct noctuad *node) {

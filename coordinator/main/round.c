@@ -49,8 +49,7 @@ void node_begin_pollers(struct noctuad *node) {
           .first_ms = VCPU_WATCH_GAP_MS,
           .tick_ms = VCPU_WATCH_GAP_MS}},
         /* Scales up a standby while the active region is suspected. */
-        {POLLER(node->early_raiser),
-         {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT, .feature = FEATURE_EARLY_RAISE}},
+        {POLLER(node->early_raiser), {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT}},
         /* Tests that this node may write each latch, except the latches that the poller reach_watch
          * (below) already tests. On the leader, also reads the latch's Route 53 health checks. */
         {POLLER(node->latch_watch),
@@ -59,37 +58,26 @@ void node_begin_pollers(struct noctuad *node) {
         {POLLER(node->dns_watch), {.where = POLL_ON_LEADER, .pace = POLL_TICKING, .tick_ms = 500}},
         /* Times a real change in each zone, and checks signatures. */
         {POLLER(node->rehearsal_watch),
-         {.where = POLL_ON_LEADER,
-          .pace = POLL_TICKING,
-          .tick_ms = 1000,
-          .feature = FEATURE_ZONE_REHEARSALS}},
+         {.where = POLL_ON_LEADER, .pace = POLL_TICKING, .tick_ms = 1000}},
         /* Tests a zone when an admin asks for that. */
         {POLLER(node->selftest), {.where = POLL_ON_LEADER, .pace = POLL_SELF_PACED}},
         /* Reads the roles and positions of the watched databases. */
         {POLLER(node->database_watch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED}},
         /* Requests each service's `public_url` in each of its regions. */
-        {POLLER(node->url_watch),
-         {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .feature = FEATURE_PUBLIC_URL}},
+        {POLLER(node->url_watch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT}},
         /* Requests each service's `public_url` where DNS really sends its users. */
-        {POLLER(node->served_watch),
-         {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT, .feature = FEATURE_PUBLIC_URL}},
+        {POLLER(node->served_watch), {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT}},
         /* Reads the states of the CloudWatch alarms that the spec uses as checks. */
         {POLLER(node->observer.cloudwatch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_SELF_PACED}},
         /* The next two pollers test whether this node can reach outside systems: the first the
-         * spec's targets, the second the receivers of alarms and messages. They run only from
-         * feature level 3 on, because below that level a node's report can't carry the results. */
-        {POLLER(node->reach_watch),
-         {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .feature = FEATURE_REACH}},
-        {POLLER(node->receiver_reach),
-         {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT, .feature = FEATURE_REACH}},
+         * spec's targets, the second the receivers of alarms and messages. */
+        {POLLER(node->reach_watch), {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT}},
+        {POLLER(node->receiver_reach), {.where = POLL_ON_EVERY_NODE, .pace = POLL_WITH_REPORT}},
         /* Lists the S3 buckets of the backups, to find the newest ones. */
         {POLLER(node->backup_watch), {.where = POLL_ON_LEADER, .pace = POLL_WITH_REPORT}},
         /* Commits what the readings above show of each open outage, and so ends the outage. */
         {POLLER(node->outage_watch),
-         {.where = POLL_ON_LEADER,
-          .pace = POLL_TICKING,
-          .tick_ms = 500,
-          .feature = FEATURE_SERVED_OUTAGES}},
+         {.where = POLL_ON_LEADER, .pace = POLL_TICKING, .tick_ms = 500}},
     };
     static_assert(ARRAY_LENGTH(table) == NODE_POLLER_COUNT, "node->pollers holds every row");
     for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {

@@ -6,7 +6,6 @@
 #include <stdlib.h>
 
 #include "base/allocate.h"
-#include "core/state.h"
 
 static bool is_active(const struct poller *poller) {
     return !poller->is_closing && (poller->leads || poller->schedule.where == POLL_ON_EVERY_NODE);
@@ -31,8 +30,7 @@ uint64_t poller_now_ms(const struct poller *poller) {
 }
 
 void poller_run(struct poller *poller) {
-    if (is_active(poller) && !poller->is_busy &&
-        state_has(poller_state(poller), poller->schedule.feature)) {
+    if (is_active(poller) && !poller->is_busy) {
         poller->ops->poll(poller);
     }
 }
@@ -106,10 +104,6 @@ void *poller_create(size_t size_bytes, const struct poller_ops *ops,
 
 void poller_begin(struct poller *poller, const struct poller_schedule *schedule) {
     assert((schedule->pace == POLL_TICKING) == (schedule->tick_ms != 0));
-    /* A poller with POLL_SELF_PACED schedules its next `poll` from within the current one. If one
-     * `poll` were skipped because the feature level is too low, it would never be called again. So
-     * such a poller must not require a feature. */
-    assert(schedule->pace != POLL_SELF_PACED || schedule->feature == FEATURE_NONE);
     poller->schedule = *schedule;
     if (has_timer(poller)) {
         (void)uv_timer_init(poller->options.loop, &poller->timer);

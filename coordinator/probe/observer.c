@@ -33,16 +33,13 @@ void observer_share_rosters(struct observer *observer, bool leads) {
     if (!observer_has_current_spec(observer)) {
         return;
     }
-    bool may_propose = leads && state_has(state, FEATURE_ROSTER) && observer->roster_proposals == 0;
+    bool may_propose = leads && observer->roster_proposals == 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct roster *committed = &state->services[s].roster;
         struct roster read;
         probe_mongo_add_roster(observer->sets, s, committed);
         if (!may_propose || !probe_mongo_read_roster(observer->sets, s, &read)) {
             continue;
-        }
-        if (!state_has(state, FEATURE_ROSTER_DETAILS)) {
-            memset(read.members, 0, sizeof read.members);
         }
         if (memcmp(&read, committed, sizeof read) != 0) {
             propose_roster(observer, s, &read);
@@ -51,28 +48,11 @@ void observer_share_rosters(struct observer *observer, bool leads) {
 }
 
 void observer_report_sets(const struct observer *observer, struct report *report) {
-    uint32_t level = observer->state->feature_level;
     for (uint32_t s = 0; s < report->service_count; s++) {
         if (!probe_mongo_facts(observer->sets, s, &report->mongo[s])) {
             memset(&report->mongo[s], 0, sizeof report->mongo[s]);
         }
-        /* An older leader would refuse a report with these fields. */
-        report->login_faults[s] = level_has(level, FEATURE_REPORTED_CAUSES)
-                                      ? probe_mongo_login_fault(observer->sets, s)
-                                      : 0;
-        for (uint32_t i = 0; i < report->mongo[s].member_count; i++) {
-            struct mongo_member *member = &report->mongo[s].members[i];
-            member->unheard = level_has(level, FEATURE_REPORTED_TROUBLES) ? member->unheard : 0;
-            member->recent_lag_ms =
-                level_has(level, FEATURE_RECENT_LAGS) ? member->recent_lag_ms : 0;
-        }
-        if (!level_has(level, FEATURE_SET_SAFEGUARDS)) {
-            report->mongo[s].default_w = 0;
-            report->mongo[s].fence_epoch = 0;
-        }
-        if (!level_has(level, FEATURE_WRITE_MODES)) {
-            report->mongo[s].mode_needs = 0;
-        }
+        report->login_faults[s] = probe_mongo_login_fault(observer->sets, s);
     }
 }
 

@@ -55,8 +55,7 @@ bool observer_has_open_window(const struct observer *observer) {
  * from before the node rejoined the group doesn't count, because the node's own network may have
  * caused that failure. */
 static bool failure_stands(const struct observer *observer, const struct probe_opinion *opinion) {
-    return state_has(observer->state, FEATURE_LASTING_EVIDENCE) && opinion->has_evidence &&
-           opinion->last_start_index >= observer->rejoined_index &&
+    return opinion->has_evidence && opinion->last_start_index >= observer->rejoined_index &&
            clock_boottime_ms(observer->clock) <= opinion->evidence_until_ms;
 }
 
@@ -75,8 +74,7 @@ static void note_mask(struct observer *observer, uint64_t now_ms) {
  * failure is no evidence afterwards (invariant 5). */
 static bool failed_under_mask(const struct observer *observer,
                               const struct probe_opinion *opinion) {
-    return state_has(observer->state, FEATURE_LASTING_EVIDENCE) &&
-           opinion->evidence_start_ms < observer->unmasked_ms;
+    return opinion->evidence_start_ms < observer->unmasked_ms;
 }
 
 /* Returns whether a probe has failed after the end of the confirm window. Failures that aren't
@@ -98,7 +96,7 @@ static void fill_errors(const struct observer *observer, uint32_t service,
         !has_outlasted_window(observer, service, opinion->evidence_start_ms)) {
         ret->first_index = ret->last_index = 0;
     }
-    if (!state_has(state, FEATURE_ERRORS) || opinion->errors_check[0] == '\0') {
+    if (opinion->errors_check[0] == '\0') {
         return;
     }
     ret->errors = opinion->errors;
@@ -155,9 +153,8 @@ static void fill_opinion(struct observer *observer, uint32_t service, uint32_t r
         return;
     }
     fill_finding(observer, &opinion, ret);
-    ret->began_unseen = state_has(observer->state, FEATURE_OUTAGE_DOUBTS) &&
-                        opinion.value == OPINION_DOWN && opinion.has_never_passed;
-    ret->fails_alone = state_has(observer->state, FEATURE_UNFENCED_STORES) && opinion.fails_alone;
+    ret->began_unseen = opinion.value == OPINION_DOWN && opinion.has_never_passed;
+    ret->fails_alone = opinion.fails_alone;
     ret->first_index = opinion.first_start_index;
     ret->last_index = failure_stands(observer, &opinion) ? observer->state->applied_index
                                                          : opinion.last_start_index;
@@ -168,14 +165,13 @@ static void fill_opinion(struct observer *observer, uint32_t service, uint32_t r
 }
 
 /* Returns why a source (Prometheus or CloudWatch) gives no result, or SILENCE_NONE. */
-static enum source_silence silence_of(const struct probe_debounce *source, uint32_t level) {
+static enum source_silence silence_of(const struct probe_debounce *source) {
     static const enum source_silence silences[PROBE_RESULT_COUNT] = {
         [PROBE_NO_DATA] = SILENCE_NO_DATA,
         [PROBE_NO_ANSWER] = SILENCE_NO_ANSWER,
         [PROBE_STALLED] = SILENCE_NO_ANSWER,
         [PROBE_BAD_ANSWER] = SILENCE_BAD_ANSWER,
-        [PROBE_LONG_ANSWER] = SILENCE_BAD_ANSWER,
-        [PROBE_BAD_QUERY] = SILENCE_BAD_QUESTION,
+        [PROBE_LONG_ANSWER] = SILENCE_LONG_ANSWER,
         [PROBE_NO_ALARM] = SILENCE_BAD_QUESTION,
         [PROBE_SOURCE_TLS] = SILENCE_TLS,
         [PROBE_AUTH] = SILENCE_DENIED,
@@ -185,14 +181,10 @@ static enum source_silence silence_of(const struct probe_debounce *source, uint3
     if (source->state != PROBE_UNKNOWN || probe_result_kind(code) != PROBE_KIND_VOID) {
         return SILENCE_NONE;
     }
-    if (level_has(level, FEATURE_REPORTED_CAUSES) && code == PROBE_BAD_QUERY) {
+    if (code == PROBE_BAD_QUERY) {
         return source->last.http_status == 200 ? SILENCE_NO_NUMBER : SILENCE_QUERY_REFUSED;
     }
-    if (level_has(level, FEATURE_REPORTED_CAUSES) && code == PROBE_LONG_ANSWER) {
-        return SILENCE_LONG_ANSWER;
-    }
-    if (level_has(level, FEATURE_REPORTED_CAUSES) && code == PROBE_AUTH &&
-        source->last.lacks_right) {
+    if (code == PROBE_AUTH && source->last.lacks_right) {
         return SILENCE_NO_RIGHT;
     }
     /* The void codes that the table lacks are this node's own problems. */
@@ -202,7 +194,6 @@ static enum source_silence silence_of(const struct probe_debounce *source, uint3
 struct check_notes {
     const struct spec *spec;
     struct report *report;
-    uint32_t feature_level;
 };
 
 /* Notes a source that is silent, and the certificate that expires first. */
@@ -218,7 +209,7 @@ static void note_check(void *context, const struct probe_check_view *check) {
     uint32_t check_index = spec_find_check(&notes->spec->services[target->service], target->check);
     struct report_checks *checks = &notes->report->opinions[target->service][target->region].checks;
     if (target->is_source) {
-        checks->silences[check_index] = (uint8_t)silence_of(check->debounce, notes->feature_level);
+        checks->silences[check_index] = (uint8_t)silence_of(check->debounce);
     }
     if (ends && (checks->certificate_end_wall_ms == 0 ||
                  certificate->end_wall_ms < checks->certificate_end_wall_ms)) {
@@ -246,9 +237,9 @@ void observer_report(struct observer *observer, struct report *report) {
         }
         compare_regions(state, s, report->opinions[s]);
     }
-    if (state_has(state, FEATURE_METRIC_CHECKS) && observer_has_current_spec(observer)) {
+    if (observer_has_current_spec(observer)) {
         probe_engine_each(observer->engine, note_check,
-                          &(struct check_notes){&state->spec, report, state->feature_level});
+                          &(struct check_notes){&state->spec, report});
     }
 }
 

@@ -112,7 +112,7 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
     ret->rise = mongo->rise;
     ret->critical = true;
     /* The service would use the same set, with or without a primary, in any other region. */
-    ret->is_common = state_has(state, FEATURE_COMMON_PRIMARY) && !spec_promotes(mongo);
+    ret->is_common = !spec_promotes(mongo);
     /* While the primary is being handed over, the region that the service leaves has no primary to
      * show. */
     ret->excused = region == active ? PROBE_OK : PROBE_NO_PRIMARY;
@@ -125,9 +125,9 @@ static void fill_set_target(const struct state *state, uint32_t service, uint32_
 static uint32_t fully_probed_regions(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     uint32_t active = state_active_or_home(state, service);
-    bool is_replaced = s->execution.is_ruled && execution_is_open(&s->execution) &&
-                       s->users_behind != 0 && s->execution.turn != TURN_NONE &&
-                       !move_has_switched(&s->execution) &&
+    bool is_replaced = execution_kind_moves(s->execution.kind) &&
+                       execution_is_open(&s->execution) && s->users_behind != 0 &&
+                       s->execution.turn != TURN_NONE && !move_has_switched(&s->execution) &&
                        !capacity_rests_cold(state, service, active);
     return (uint32_t)!is_replaced << active | capacity_probed_regions(state, service) |
            early_raise_probed_regions(state, service);

@@ -26,7 +26,7 @@
  * space, and leaves no old content behind. JSON's escapes may double the size of the output. */
 enum { RECORD_BYTES = 12288, KEPT_MIN = 1000 };
 #define SINCE_NAME ".since" /* no id begins with a dot */
-/* Older versions read 24 bytes, into which a time in milliseconds and its checksum fit. */
+/* Room for a time in milliseconds and its checksum. */
 #define SINCE_MAX_BYTES 32
 #define KEPT_SECONDS ((time_t)7 * 24 * 60 * 60)
 

@@ -233,7 +233,7 @@ CAUSES = {
         "with `steer: none`, a replica set without a primary votes the active region down",
         [LASTING],
         [("coordinator/probe/spec_targets.c",
-          "state_has(state, FEATURE_COMMON_PRIMARY) && !spec_promotes(mongo);", "false;")],
+          "is_common = !spec_promotes(mongo);", "is_common = false;")],
         options=("--set", "--with", "steer-none"),
     ),
     "unsteered-set-unpaged": Mutant(

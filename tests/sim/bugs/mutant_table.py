@@ -258,8 +258,8 @@ MUTANTS |= {
     "slow-probes-never-count": Mutant(
         "a failed probe is evidence only if it began after the last TICK",
         ["status keeps its promise (34)"],
-        [("coordinator/probe/opinions.c", "FEATURE_LASTING_EVIDENCE) && opinion->has_evidence",
-          "FEATURE_LASTING_EVIDENCE) && false && opinion->has_evidence")],
+        [("coordinator/probe/opinions.c", "return opinion->has_evidence",
+          "return false && opinion->has_evidence")],
         options=("--story", "paces"),
     ),
     "promise-without-time-outs": Mutant(

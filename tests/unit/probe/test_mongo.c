@@ -251,22 +251,15 @@ TEST(a_member_tells_whom_it_does_not_hear, setup, teardown) {
     assert_int_equal(facts_now().members[1].unheard, 0);
 }
 
-/* A leader of an older release would refuse the whole report. */
-TEST(a_report_has_no_recent_lag_below_feature_level_5, setup, teardown) {
-    static struct state applied;
+TEST(a_report_has_the_recent_lag, setup, teardown) {
     static struct report report = {.service_count = 1};
-    const struct observer observer = {.state = &applied, .sets = scene.watch};
+    const struct observer observer = {.sets = scene.watch};
     fake.members[0].seconds += 20;
     watch_for_rounds(2);
     scene.now_ms += 12000;
     run_rounds(1);
-    applied.feature_level = 5;
     observer_report_sets(&observer, &report);
     assert_int_equal(report.mongo[0].members[1].recent_lag_ms, 12000);
-    applied.feature_level = 4;
-    observer_report_sets(&observer, &report);
-    assert_int_equal(report.mongo[0].member_count, 3);
-    assert_int_equal(report.mongo[0].members[1].recent_lag_ms, 0);
 }
 
 TEST(without_privileges_hello_tells_something, setup, teardown) {

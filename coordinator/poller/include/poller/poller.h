@@ -18,7 +18,6 @@
 #include <uv.h>
 
 #include "base/clock.h"
-#include "core/features.h"
 #include "core/proposer.h"
 #include "core/spec.h"
 
@@ -70,7 +69,6 @@ struct poller_schedule {
     uint32_t first_ms;
 
     uint32_t tick_ms;
-    enum feature feature; /* `poll` is called only if the group has this feature */
 };
 
 struct poller {
@@ -97,8 +95,8 @@ void poller_begin(struct poller *poller, const struct poller_schedule *schedule)
 void poller_lead(struct poller *poller, bool leads, uint64_t term);
 /* Tells the poller that a log entry was applied. */
 void poller_on_applied(struct poller *poller);
-/* Calls `poll` now. Does nothing if the poller is busy or closing, if it runs only on the leader
- * and this node doesn't lead, or if it needs a higher feature level than the group has. */
+/* Calls `poll` now. Does nothing if the poller is busy or closing, or if it runs only on the
+ * leader and this node doesn't lead. */
 void poller_run(struct poller *poller);
 void poller_close(struct poller *poller);
 /* Call this only when the timer has closed and every request has ended. */
