@@ -129,7 +129,6 @@ static void fill_strangers(const struct replica_status *status, struct facts *re
         }
         struct stranger_facts *stranger = &ret->strangers[ret->stranger_count++];
         *stranger = (struct stranger_facts){.up = peer->up,
-                                            .is_learned = peer->config->is_learned,
                                             .joining = peer->member != REPLICA_STRANGER,
                                             .match_index = peer->match_log_index};
         (void)TEXT_COPY(stranger->name, peer->config->name);

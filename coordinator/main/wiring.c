@@ -39,10 +39,6 @@ static void add_inspections(void *context, struct policy_input *input) {
     fence_watch_add_fences(node->fence_watch, input);
     /* A newer group's word counts like its fence at every service, but names no epoch. */
     uint64_t told = replica_told_incarnation(node->replica);
-    if (told == 0) {
-        /* Otherwise a person has started this stopped group again, to take the services back. */
-        fence_watch_hold_level(node->fence_watch, input);
-    }
     for (uint32_t s = 0; told != 0 && s < node->state->spec.service_count; s++) {
         if (told > input->newest_fences[s].incarnation) {
             input->newest_fences[s] = (struct newest_fence){.incarnation = told};

@@ -255,12 +255,6 @@ static bool complete_choice(struct operator_request *request, const struct facts
     }
     struct course course;
     bool turns = course_judge(facts, service, &course) && course.turn_to != NONE_INDEX;
-    if (request->command->kind == COMMAND_REJECT && turns && !s->execution.is_ruled) {
-        return request_fail(request, EXIT_CODE_REFUSED, "NOT_SUSPECTED",
-                            "this move began under an older version, so its undo or redirection "
-                            "can't be rejected. To hold that: %s",
-                            ADVICE(veto, s->name));
-    }
     if (request->command->kind == COMMAND_APPROVE && c->to[0] == '\0') {
         uint32_t to = turns ? course.turn_to : preview_choose_destination(facts, service);
         if (to == NONE_INDEX) {

@@ -62,11 +62,6 @@ static bool may_add(struct operator_request *request, const struct facts *facts,
                      "%s hasn't told the leader %s its address%s%s. Start it with a bundle from "
                      "`noctuactl init --add`, and check the firewalls",
                      name, facts->node, near[0] == '\0' ? "" : ": did you mean ", near);
-    } else if (stranger->is_learned && !state_has(facts->state, FEATURE_ADDRESSES)) {
-        request_fail(request, EXIT_CODE_REFUSED, "NO_NODE",
-                     "nodes of older versions can't learn the address of %s. Finish the upgrade, "
-                     "or write it into `peers` of every node, and restart them one by one",
-                     name);
     } else if (stranger->joining) {
         request_fail(request, EXIT_CODE_REFUSED, "EXISTS",
                      "%s is joining already: %s shows how far it is", name, ADVICE(nodes));
@@ -188,13 +183,6 @@ static void accept_regions(struct operator_request *request, const struct facts 
     }
     if (!differs) {
         answer(request);
-        return;
-    }
-    if (!state_has(state, FEATURE_REGION_CORRECTION)) {
-        request_fail(request, EXIT_CODE_REFUSED, "NOT_SUPPORTED",
-                     "correcting a region needs feature level 4, and the group is at %" PRIu32
-                     ": upgrade and start every node first (%s)",
-                     state->feature_level, ADVICE(nodes));
         return;
     }
     request->command = allocate_zeroed(sizeof *request->command);

@@ -188,30 +188,12 @@ static void refuse_by_gates(struct operator_request *request, const struct facts
     request_answer(request, &answer);
 }
 
-/* While the feature level waits for a newer group's fence, an adoption would be refused at that
- * fence, and would halt automation. Returns true if the request was refused for that reason. */
-static bool refuse_adoption_at_newer_fence(struct operator_request *request,
-                                           const struct facts *facts, uint32_t service) {
-    char level_wait[CONCERN_TEXT_SIZE];
-    if (!facts_level_waits(facts, level_wait, sizeof level_wait) ||
-        (facts->policy->newer_fenced >> service & 1) == 0) {
-        return false;
-    }
-    request_fail(request, EXIT_CODE_REFUSED, "NEWER_FENCE", "%s can't be adopted yet. %s",
-                 facts->state->services[service].name, level_wait);
-    return true;
-}
-
 /* Computes the move's plan and gates. Returns false if the move is refused. */
 static bool preview_or_refuse(struct operator_request *request, const struct facts *facts,
                               struct move_preview *ret) {
     struct wanted_move wanted = {0};
     if (!take_move(request, facts, &wanted) ||
         !declared_take(request, facts, wanted.service, wanted.kind, wanted.to, &wanted.mongo)) {
-        return false;
-    }
-    if (wanted.kind == EXECUTION_ADOPT &&
-        refuse_adoption_at_newer_fence(request, facts, wanted.service)) {
         return false;
     }
     const struct service *s = &facts->state->services[wanted.service];

@@ -9,6 +9,7 @@
 #include "config/control.h"
 #include "core/errors.h"
 #include "core/lease.h"
+#include "core/move.h"
 #include "core/policy.h"
 #include "explain/concern.h"
 #include "explain/countdown.h"
@@ -339,7 +340,7 @@ static bool say_turn_approved(const struct facts *facts, uint32_t service, struc
         return false;
     }
     uint32_t to = course.turn_to != NONE_INDEX ? course.turn_to : execution->to;
-    bool undoes = to == course_users_region(s);
+    bool undoes = to == move_users_region(s);
     answer_say(answer, "approved: Noctua %s the move of %s%s to %s. %s",
                undoes ? "undoes" : "redirects", s->name, undoes ? ", back" : "",
                region_name(facts->state, to), ADVICE(watch, s->name));
@@ -387,9 +388,7 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
             break;
         }
         answer_say(answer, "rejected: %s won't fail over by itself %s. Nothing was sent.", s->name,
-                   state_has(state, FEATURE_WORSE_OUTAGES) &&
-                           !errors_became_death(state, service) &&
-                           errors_are_the_reason(state, service)
+                   !errors_became_death(state, service) && errors_are_the_reason(state, service)
                        ? "because of these errors. If the region dies, a new countdown begins"
                        : "in this outage");
         break;

@@ -194,9 +194,8 @@ static bool take_dead_node(struct operator_request *request, const struct facts 
         return true;
     }
     const struct node *silent = run_silent_node(facts->state, run);
-    bool can_declare = state_has(facts->state, FEATURE_PROGRAM_NODES);
     if (wanted->dead_node[0] == '\0') {
-        if (!can_declare || facts_unsure_node(facts, run) == NULL) {
+        if (facts_unsure_node(facts, run) == NULL) {
             return true;
         }
         return request_fail(
@@ -210,11 +209,6 @@ static bool take_dead_node(struct operator_request *request, const struct facts 
         return request_fail(request, EXIT_CODE_REFUSED, core_error_name(CORE_PHASE),
                             "'%.64s' is not a silent node with the program of run %s: %s",
                             wanted->dead_node, number, ADVICE(runs, number));
-    }
-    if (!can_declare) {
-        return request_fail(
-            request, EXIT_CODE_REFUSED, core_error_name(CORE_NOT_SUPPORTED),
-            "--declare-dead needs this version on every node: wait for the step's timeout");
     }
     *ret_id = silent->id;
     return true;

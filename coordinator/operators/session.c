@@ -195,11 +195,8 @@ void request_fail_not_leader(struct operator_request *request) {
         request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER",
                      "%s is becoming the leader: ask again", name);
     } else {
-        const char *why = request->pass_error == ERROR_UNAVAILABLE
-                              ? ", to which this node has no link"
-                          : request->pass_error == ERROR_UNSUPPORTED
-                              ? ", whose version takes no requests from other nodes"
-                              : "";
+        const char *why =
+            request->pass_error == ERROR_UNAVAILABLE ? ", to which this node has no link" : "";
         request_fail(request, EXIT_CODE_UNREACHABLE, "NOT_LEADER", "%s doesn't lead: ask %s%s",
                      facts.node, name, why);
     }

@@ -88,11 +88,8 @@ static void name_nodes(const struct facts *facts, bool silent, char out[ANSWER_M
 
 static void word_refusal(const struct facts *facts, const char *what, struct answer *answer) {
     char nodes[ANSWER_MESSAGE_SIZE] = "";
-    char level_wait[ANSWER_MESSAGE_SIZE];
     name_nodes(facts, false, nodes);
-    if (facts_level_waits(facts, level_wait, sizeof level_wait)) {
-        answer_say(answer, "%s needs a higher feature level. %s", what, level_wait);
-    } else if (nodes[0] != '\0') {
+    if (nodes[0] != '\0') {
         answer_say(answer,
                    "%s needs a newer version on %s. Upgrade first, or take it out of the spec",
                    what, nodes);

@@ -260,8 +260,9 @@ static bool ask_if_due(struct watched *watched) {
     bool by_latch = spec_has_latch(&state->spec.services[watched->service]) &&
                     service->active == service->execution.to;
     uint64_t now = poller_now_ms(&watch->poller);
-    bool may_have_arrived = service->execution.is_ruled && execution_is_open(&service->execution) &&
-                            service->users_behind != 0 && !service->execution.has_untouched_zones;
+    bool may_have_arrived = execution_kind_moves(service->execution.kind) &&
+                            execution_is_open(&service->execution) && service->users_behind != 0 &&
+                            !service->execution.has_untouched_zones;
     bool is_due = outage_awaits_users(&service->outage) || may_have_arrived
                       ? now >= watched->began_ms + OUTAGE_AGAIN_MS
                       : now >= watched->answers_due_ms && (!watched->moment.is_moving || by_latch);

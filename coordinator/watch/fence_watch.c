@@ -18,9 +18,6 @@ struct watched {
     uint64_t begun_ms; /* when the service's last reads began; 0 if they must be repeated now */
     uint32_t open_count;
     struct newest_fence newest;
-    /* Below FEATURE_SUCCESSORS: what the reads under way have found so far, and what the last reads
-     * found. A person may delete a fence there, so an earlier finding doesn't count. */
-    enum fence_finding { FENCES_UNREAD, FENCES_HARMLESS, FENCES_NEWER } finding, last_finding;
 };
 
 struct fence_watch {
@@ -34,9 +31,7 @@ struct fence_watch {
 
 static uint32_t count_reads(const struct state *state, uint32_t s) {
     const struct spec_service *spec = &state->spec.services[s];
-    bool is_watched = state_has(state, FEATURE_SUCCESSORS) ? spec->policy.lease_ms > 0
-                                                           : state->services[s].adopted;
-    return is_watched ? fenced_target_count(spec) : 0;
+    return spec->policy.lease_ms > 0 ? fenced_target_count(spec) : 0;
 }
 
 static uint64_t bit_of(const struct watched *watched) {
@@ -52,11 +47,7 @@ static void take_fence(struct watched *watched, const char *text) {
         state_find_service(state, fence.service) != s) {
         return;
     }
-    if (!state_has(state, FEATURE_SUCCESSORS)) {
-        if (fence.incarnation > state->incarnation) {
-            watched->finding = FENCES_NEWER;
-        }
-    } else if (fence.incarnation > watched->newest.incarnation) {
+    if (fence.incarnation > watched->newest.incarnation) {
         watched->newest = (struct newest_fence){fence.incarnation, fence.epoch};
     }
 }
@@ -73,11 +64,8 @@ static void on_read(void *context, const struct error *error,
     poller_follow_spec(&watch->poller);
     if (error == NULL && reading->fence_present) {
         take_fence(watched, reading->fence);
-    } else if (error != NULL && watched->finding != FENCES_NEWER) {
-        watched->finding = FENCES_UNREAD;
     }
     if (watched->open_count == 0 && watched->begun_ms != 0) {
-        watched->last_finding = watched->finding;
         watch->doubted &= ~bit_of(watched);
     }
 }
@@ -87,7 +75,6 @@ static void read_service(struct fence_watch *watch, uint32_t s) {
     struct watched *watched = &watch->services[s];
     uint32_t count = count_reads(state, s);
     watched->begun_ms = poller_now_ms(&watch->poller);
-    watched->finding = FENCES_HARMLESS;
     watched->open_count = count;
     watch->open_count += count;
     watch->next_ms = watched->begun_ms + (uint64_t)count * GAP_MS;
@@ -131,9 +118,6 @@ static void begin_doubt(struct fence_watch *watch) {
     watch->doubted = 0;
     watch->doubt_term = watch->poller.term;
     watch->doubt_end_ms = poller_now_ms(&watch->poller) + WAIT_MS;
-    if (!state_has(state, FEATURE_SUCCESSORS)) {
-        return; /* no fence ends a lease yet */
-    }
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         watch->services[s].begun_ms = 0;
         watch->doubted |= (uint64_t)(count_reads(state, s) > 0) << s;
@@ -147,7 +131,6 @@ static void forget_fences(struct poller *poller) {
         watch->services[s].watch = watch;
         watch->services[s].begun_ms = 0;
         watch->services[s].newest = (struct newest_fence){0};
-        watch->services[s].last_finding = FENCES_UNREAD;
     }
     if (poller->leads && poller->term != watch->doubt_term && watch->returned_ms != 0 &&
         poller_now_ms(poller) - watch->returned_ms < RETURN_LASTS_MS) {
@@ -177,25 +160,6 @@ void fence_watch_add_fences(const struct fence_watch *watch, struct policy_input
     for (uint32_t s = 0; poller_has_current_spec(&watch->poller) && s < SERVICE_MAX; s++) {
         if (watch->services[s].newest.incarnation > input->newest_fences[s].incarnation) {
             input->newest_fences[s] = watch->services[s].newest;
-        }
-    }
-}
-
-void fence_watch_hold_level(const struct fence_watch *watch, struct policy_input *input) {
-    const struct state *state = poller_state(&watch->poller);
-    if (state_has(state, FEATURE_SUCCESSORS)) {
-        return;
-    }
-    bool is_current = poller_has_current_spec(&watch->poller);
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        const struct watched *watched = &watch->services[s];
-        if (count_reads(state, s) == 0) {
-            continue;
-        }
-        if (!is_current || watched->last_finding == FENCES_UNREAD) {
-            input->unread_fenced |= UINT64_C(1) << s;
-        } else if (watched->last_finding == FENCES_NEWER) {
-            input->newer_fenced |= UINT64_C(1) << s;
         }
     }
 }

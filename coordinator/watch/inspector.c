@@ -132,8 +132,7 @@ static void note_fence(struct inspector *inspector, const char *service,
         *newest = fence.epoch;
     }
     struct newest_fence *known = &inspector->newest_fences[inspector->service];
-    /* Below that level, a person may still delete the fence, and it must then be forgotten. */
-    if (state_has(state, FEATURE_SUCCESSORS) && fence.incarnation > known->incarnation) {
+    if (fence.incarnation > known->incarnation) {
         *known = (struct newest_fence){fence.incarnation, fence.epoch};
     }
     if (incarnation_supersedes(state, inspector->service, fence.incarnation)) {

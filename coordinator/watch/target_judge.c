@@ -40,14 +40,6 @@ static bool judge_fence(const struct state *state, const struct service *service
         return false;
     }
     bool is_of_newer_group = ours && fence.incarnation > incarnation;
-    if (is_of_newer_group && !state_has(state, FEATURE_SUCCESSORS)) {
-        (void)snprintf(finding->words, sizeof finding->words,
-                       "the fence is %.130s, not this service's but a newer group's. If that group "
-                       "is gone, delete this fence by hand, and then",
-                       reading->fence);
-        finding->facts.remedy = TARGET_REMEDY_ADOPT;
-        return false;
-    }
     if (!ours || is_of_newer_group) {
         (void)snprintf(finding->words, sizeof finding->words,
                        "the fence is %.150s, not this service's",

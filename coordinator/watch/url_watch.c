@@ -341,7 +341,6 @@ static struct trial *find_trials(const struct url_watch *watch, uint32_t service
 
 void url_watch_add_to_report(const struct url_watch *watch, struct report *report) {
     uint64_t now_ms = poller_now_ms(&watch->poller);
-    bool tells_evidence = state_has(poller_state(&watch->poller), FEATURE_URL_EVIDENCE);
     for (uint32_t s = 0; s < report->service_count; s++) {
         const struct trial *trials = find_trials(watch, s);
         for (uint32_t r = 0; trials != NULL && r < watch->region_count; r++) {
@@ -349,7 +348,7 @@ void url_watch_add_to_report(const struct url_watch *watch, struct report *repor
                    sizeof trials[r].findings);
             uint64_t worked_ms = trials[r].history.worked_while_down_ms;
             report->opinions[s][r].url_works =
-                tells_evidence && worked_ms != 0 && now_ms - worked_ms < SERVED_KEPT_MS;
+                worked_ms != 0 && now_ms - worked_ms < SERVED_KEPT_MS;
         }
     }
 }

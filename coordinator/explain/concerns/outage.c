@@ -16,7 +16,6 @@
 #include "explain/concern.h"
 #include "explain/concerns.h"
 #include "explain/countdown.h"
-#include "explain/course.h"
 #include "explain/decision.h"
 #include "explain/group.h"
 #include "explain/held_move.h"
@@ -95,7 +94,7 @@ static void begin_outage_texts(const struct facts *facts, const struct outage *o
     bool warns_of_writes = s->ruling.may_have_unseen_writes && !outage_url_works(&s->outage);
     concern->news = s->outage.worse_index + (s->outage.notes.url == OUTAGE_URL_UNKNOWN) +
                     (warns_of_writes ? 2 : 0);
-    uint32_t users = course_users_region(s);
+    uint32_t users = move_users_region(s);
     /* If the users are in a different region than the one that is down, say so. But say it only
      * during a move, or while the service is half-moved. At other times Noctua can't be sure where
      * the users are, because a person may have released a stuck step and then changed the DNS

@@ -41,8 +41,7 @@ bool concern_no_primary(const struct facts *facts, uint32_t service, struct conc
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
     struct mongo_view view;
-    if (!state_has(state, FEATURE_COMMON_PRIMARY) || !spec->mongo.used ||
-        spec_promotes(&spec->mongo) || !service_is_managed(s) ||
+    if (!spec->mongo.used || spec_promotes(&spec->mongo) || !service_is_managed(s) ||
         !some_node_sees_check_fail(facts, service)) {
         return false;
     }

@@ -32,8 +32,7 @@ static void offer_turn(const struct story *story, const struct course *course, j
                        undoes ? "let Noctua undo the move" : "let Noctua redirect the move",
                        course->command);
     }
-    if (course->turn_gate == GATE_MODE &&
-        story->facts->state->services[story->service].execution.is_ruled) {
+    if (course->turn_gate == GATE_MODE) {
         document_offer(choices, "keep waiting for the new region",
                        ADVICE(reject, story->facts->state->services[story->service].name));
     }
@@ -107,12 +106,13 @@ static void choices_of_open(const struct story *story, json_t *choices) {
         document_offer(choices, decision.purpose, decision.command);
     }
     const struct run *run = is_paused ? NULL : state_find_before_switch(state, story->service);
-    if (run != NULL && execution->is_ruled && execution->kind == EXECUTION_SWITCHOVER &&
+    if (run != NULL && execution->kind == EXECUTION_SWITCHOVER &&
         outage_looks_down(story->facts, story->service, execution->from)) {
         (void)offer_failover(story, execution->to,
                              "if the old region is dead, and the runbook hasn't stopped it",
                              choices);
-    } else if (run != NULL && execution->is_ruled && execution->automatic && !run->of_undo) {
+    } else if (run != NULL && execution_kind_moves(execution->kind) && execution->automatic &&
+               !run->of_undo) {
         document_offer(choices,
                        !state->services[story->service].ruling.is_lost
                            ? "if the runbook hangs, let it fail now, which gives the move up"

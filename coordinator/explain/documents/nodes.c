@@ -201,10 +201,6 @@ static json_t *node_warnings(const struct facts *facts) {
                 "the state of %s was damaged within the last day: check the disk and memory there",
                 names));
     }
-    char level_wait[CONCERN_TEXT_SIZE];
-    if (facts_level_waits(facts, level_wait, sizeof level_wait)) {
-        document_append(warnings, document_text(level_wait));
-    }
     for (uint32_t n = 0; n < state->node_count; n++) {
         struct node_file_trouble trouble;
         warn_of_link(facts, state->nodes[n].name, facts->link_errors[n], warnings);

@@ -96,9 +96,7 @@ static json_t *run_choices(const struct facts *facts, const struct run *run) {
     if (facts_is_cut_off(facts)) {
         return json_array();
     }
-    const struct node *unsure = run_is_open(run) && state_has(facts->state, FEATURE_PROGRAM_NODES)
-                                    ? facts_unsure_node(facts, run)
-                                    : NULL;
+    const struct node *unsure = run_is_open(run) ? facts_unsure_node(facts, run) : NULL;
     json_t *rows = json_array();
     const char *number = DIGITS_OF(run->number);
     if (unsure != NULL) {

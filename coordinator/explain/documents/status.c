@@ -170,8 +170,7 @@ static struct next if_active_died(const struct facts *facts, uint32_t service, u
     if (to == NONE_INDEX) {
         return stays("no_target", "stays: no region can take over");
     }
-    if (state_has(facts->state, FEATURE_COMMON_PRIMARY) && !has_critical_check(spec) &&
-        !spec_promotes(&spec->mongo)) {
+    if (!has_critical_check(spec) && !spec_promotes(&spec->mongo)) {
         return stays("no_check", "stays: no check would notice");
     }
     struct outage outage;

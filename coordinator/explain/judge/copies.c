@@ -159,8 +159,7 @@ static bool raise_was_set_back(const struct facts *facts, uint32_t service, uint
     uint32_t spare = spec->replicas == 0 && copies.asked >= spec->minimum ? copies.asked / 10 : 0;
     bool follows_load =
         copies.scales_to >= wanted && facts->wall_ms >= raise->wall_ms + FLOOR_WATCHED_MS;
-    if (!state_has(state, FEATURE_LASTING_RAISE) || copies.epoch < raise->epoch ||
-        copies.asked + spare >= wanted || follows_load) {
+    if (copies.epoch < raise->epoch || copies.asked + spare >= wanted || follows_load) {
         return false;
     }
     (void)snprintf(why, REASON_SIZE,

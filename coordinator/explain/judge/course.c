@@ -12,7 +12,6 @@
 #include "core/before_switch.h"
 #include "core/capacity.h"
 #include "core/lease.h"
-#include "core/level4_moves.h"
 #include "core/move.h"
 #include "core/pending.h"
 #include "core/steady.h"
@@ -48,9 +47,8 @@ static bool only_prepares(const struct state *state, uint32_t service) {
                   !steady_is_voted_down(state, service, s->active) && !s->half_moved &&
                   (!has_lease_policy(state, service) || lease_region(state, service) == s->active);
     return execution_is_preparing(execution) ||
-           (serves && execution->to != s->active &&
-            (execution->is_ruled || is_step_open(execution, STEP_CAPACITY)) &&
-            !move_has_cut_over(execution) && !move_has_promoted(execution));
+           (serves && execution->to != s->active && !move_has_cut_over(execution) &&
+            !move_has_promoted(execution));
 }
 
 /* The result changes when one of the move's steps ends, which is what "progress" means here.
@@ -73,15 +71,14 @@ uint64_t course_progress(const struct state *state, uint32_t service) {
 bool course_may_be_replaced(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    if (!execution->has_stages ||
-        (execution->kind == EXECUTION_FAILOVER && !execution->automatic)) {
+    if (!execution_kind_moves(execution->kind) || move_is_persons_failover(execution)) {
         return false;
     }
     if (s->suspect.open && !move_holds_failover(s, true)) {
         return true;
     }
-    if (execution->is_ruled && s->ruling.epoch == execution->epoch &&
-        s->ruling.to != execution->to && !move_turn_only_ends(s, s->ruling.to)) {
+    if (s->ruling.epoch == execution->epoch && s->ruling.to != execution->to &&
+        !move_turn_only_ends(s, s->ruling.to)) {
         return true;
     }
     return !standing_is_alive(standing_of(state, service, execution->to)) &&
@@ -89,14 +86,6 @@ bool course_may_be_replaced(const struct state *state, uint32_t service) {
 }
 
 /* --- where the users are --- */
-
-uint32_t course_users_region(const struct service *service) {
-    const struct execution *execution = &service->execution;
-    bool old_records_wait = !execution->has_stages && is_open_move(execution) &&
-                            execution->to == service->active && !service->half_moved &&
-                            !move_has_redirected(service);
-    return old_records_wait ? execution->from : move_users_region(service);
-}
 
 static bool has_unconfirmed_change(const struct execution *execution) {
     bool has = false;
@@ -111,7 +100,7 @@ static bool has_unconfirmed_change(const struct execution *execution) {
 void course_say_users(const struct state *state, uint32_t service, char text[CONCERN_TEXT_SIZE]) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    uint32_t users = course_users_region(s);
+    uint32_t users = move_users_region(s);
     uint32_t holder = lease_region(state, service);
     enum standing standing = standing_of(state, service, users);
     bool is_down = !standing_is_alive(standing) || steady_is_voted_down(state, service, users);
@@ -298,32 +287,17 @@ static void describe_turn(const struct course_context *context) {
     concern_say(course->next, "%s", when);
 }
 
-/* Looks through the move's steps that are still to come, and finds the first step that state_apply
- * would refuse because of the regions' recent health, for example because the destination is down.
- * Returns why that step waits, or HOLD_NONE if no step does.
- *
- * While a promotion or the runbook `before_switch` is under way, the steps behind it aren't
- * examined. The destination may be failing its checks only because that promotion or runbook hasn't
- * finished yet. */
-static enum move_hold find_hold(const struct course_context *context) {
+/* Whether state_apply would refuse the move's next change of records, because the destination is
+ * down. */
+static bool are_records_held(const struct course_context *context) {
     const struct execution *execution = context->execution;
-    bool is_at_work = false;
+    bool are_next = false;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        bool is_asked =
-            step->kind == STEP_DNS ? step->phase < STEP_ACCEPTED : step->phase == STEP_WAITING;
-        bool is_next = step_can_start(execution, i) ||
-                       (step->kind != STEP_DNS && (!is_at_work || !execution->has_stages));
-        enum move_hold hold = is_asked && is_next
-                                  ? move_hold_of(context->state, context->service, step->kind)
-                                  : HOLD_NONE;
-        if (hold != HOLD_NONE) {
-            return hold;
-        }
-        is_at_work = is_at_work || (step_kinds[step->kind].stage == STAGE_DATA &&
-                                    !step_is_ended(step->phase) && step_can_start(execution, i));
+        are_next = are_next || (step->kind == STEP_DNS && step->phase < STEP_ACCEPTED &&
+                                step_can_start(execution, i));
     }
-    return HOLD_NONE;
+    return are_next && move_hold_of(context->state, context->service, STEP_DNS) == HOLD_DOWN;
 }
 
 /* Returns why the move may not go on: the ruling's reason, or else that of a hold in state_apply.
@@ -332,16 +306,15 @@ static enum reason find_reason(const struct course_context *context) {
     if (context->ruling != NULL && context->ruling->reason != REASON_NONE) {
         return (enum reason)context->ruling->reason;
     }
-    enum move_hold hold = context->course->turn_to != NONE_INDEX ? HOLD_DOWN : find_hold(context);
-    if (hold == HOLD_DOWN && capacity_awaits_checks(context->state, context->service)) {
+    if (context->course->turn_to == NONE_INDEX && !are_records_held(context)) {
+        return REASON_NONE;
+    }
+    if (capacity_awaits_checks(context->state, context->service)) {
         bool is_starting =
             standing_is_starting(context->state, context->service, context->execution->to);
         return is_starting ? REASON_STARTING : REASON_NOT_STARTED;
     }
-    return hold == HOLD_SICK       ? REASON_ERRORS
-           : hold == HOLD_RETURNED ? REASON_RETURNED
-           : hold == HOLD_DOWN     ? REASON_DOWN
-                                   : REASON_NONE;
+    return REASON_DOWN;
 }
 
 /* Returns the pause that keeps the move from starting new steps. Returns NULL if there is no pause,
@@ -406,9 +379,8 @@ static void describe_hold(const struct course_context *context) {
     }
     if (move_is_persons_failover(context->execution)) {
         concern_say(course->next, ". Noctua never gives up a person's failover");
-    } else if (context->execution->has_stages && !context->execution->automatic &&
-               move_holds_failover(context->s, true) && !move_may_be_replaced(context->s) &&
-               !level4_may_be_given_up(context->s)) {
+    } else if (!context->execution->automatic && move_holds_failover(context->s, true) &&
+               !move_may_be_replaced(context->s)) {
         concern_say(course->next, ". Noctua doesn't give this move up by itself");
         advise_command(course, "To end it", ADVICE(cancel, context->s->name));
     }
@@ -500,8 +472,6 @@ static void describe_capacity_wait(const struct course_context *context) {
     } else if (due_ms != 0) {
         concern_say(course->next, ". The wait (ready_within) ends at %s",
                     CLOCK_OR_DATE_OF(context->facts, due_ms));
-    } else if (!context->execution->is_ruled) {
-        concern_say(course->next, ", or when ready_within is over");
     }
     advise_command(course, "To see how many are ready", ADVICE(capacity, context->s->name));
 }
@@ -550,10 +520,6 @@ static void describe_step(const struct course_context *context, const struct ste
     }
     concern_say(course->next, "The move %s after that",
                 context->execution->phase == EXECUTION_CANCELLING ? "is cancelled" : "goes on");
-    if (is_down && move_hold_of(context->state, context->service, STEP_SWITCH) == HOLD_DOWN &&
-        !course->has_switched) {
-        concern_say(course->next, " if %s is up", context->to);
-    }
 }
 
 /* Describes the most important reason for which the move waits. */
@@ -625,8 +591,7 @@ bool course_judge(const struct facts *facts, uint32_t service, struct course *re
                                      .course = ret};
     advise_command(ret, "The choices", ADVICE(explain, s->name));
     course_say_users(state, service, ret->users);
-    if (s->execution.is_ruled && s->ruling.epoch == s->execution.epoch &&
-        s->execution.phase != EXECUTION_CANCELLING) {
+    if (s->ruling.epoch == s->execution.epoch && s->execution.phase != EXECUTION_CANCELLING) {
         context.ruling = &s->ruling;
     }
     find_turn(&context);
@@ -671,7 +636,7 @@ json_t *course_document(const struct facts *facts, uint32_t service) {
     document_set(object, "held", document_bool(course_is_held(&course)));
     document_set(object, "only_prepares", document_bool(course.only_prepares));
     document_set(object, "stalled_ms", document_number(facts->waiting[service].stalled_ms));
-    document_set(object, "users_in", document_region(state, course_users_region(s)));
+    document_set(object, "users_in", document_region(state, move_users_region(s)));
     document_set(object, "lease_in", document_region(state, lease_region(state, service)));
     document_set(object, "turn_to", document_region(state, course.turn_to));
     document_set(object, "turn_gate", document_text(gate));

@@ -48,7 +48,7 @@ void ending_say(const struct ending *ending, char text[CONCERN_TEXT_SIZE]) {
         return;
     }
     const char *kind = execution_kind_text(move->kind);
-    /* Below feature level 5, no cause is recorded, and a move is replaced only if it is down. */
+    /* Old history has moves without a cause. Those were replaced only if their region was down. */
     bool was_down = move->cause == REASON_NONE && ending->kind != ENDING_ENDED;
     const char *why = reason_past_text(was_down ? REASON_DOWN : move->cause);
     if (ending->kind == ENDING_GAVE_WAY) {
@@ -92,7 +92,8 @@ static uint64_t find_open_thread(const struct service *s, const char *receiver) 
 bool ending_continues_thread(const struct state *state, uint32_t service, const char *receiver,
                              uint64_t *delay_ms) {
     const struct service *s = &state->services[service];
-    if (!s->execution.has_stages || message_told(state, service, receiver) != MESSAGE_NONE) {
+    if (!execution_kind_moves(s->execution.kind) ||
+        message_told(state, service, receiver) != MESSAGE_NONE) {
         return false;
     }
     uint64_t thread = find_open_thread(s, receiver);
@@ -110,8 +111,9 @@ bool ending_continues_thread(const struct state *state, uint32_t service, const 
 bool ending_left_half_moved(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    return s->half_moved && !(execution->has_stages && execution_is_open(execution) &&
-                              find_replaced_move(state, s->name, execution->epoch) != NULL);
+    return s->half_moved &&
+           !(execution_kind_moves(execution->kind) && execution_is_open(execution) &&
+             find_replaced_move(state, s->name, execution->epoch) != NULL);
 }
 
 bool ending_suggests_return(const struct state *state, uint32_t service) {

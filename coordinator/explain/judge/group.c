@@ -5,7 +5,6 @@
 
 #include <assert.h>
 
-#include "base/advice.h"
 #include "base/text.h"
 #include "core/move.h"
 #include "explain/words.h"
@@ -133,27 +132,4 @@ bool service_is_shown_moving(const struct service *service) {
     return move_holds_failover(service, true) ||
            (execution_is_open(execution) && !execution->is_of_try && !service->suspect.open &&
             !execution_owes_fences(execution));
-}
-
-bool facts_level_waits(const struct facts *facts, char *text, size_t size) {
-    const struct policy_input *input = facts->policy;
-    if (input == NULL || !policy_level_waits(facts->state, input)) {
-        return false;
-    }
-    bool is_newer = input->newer_fenced != 0;
-    int first = __builtin_ctzll(is_newer ? input->newer_fenced : input->unread_fenced);
-    const char *service = facts->state->services[first].name;
-    text[0] = '\0';
-    (void)text_append(text, size, "The upgrade isn't complete: the feature level waits, because ");
-    if (is_newer) {
-        (void)text_append(text, size,
-                          "a newer group has written a fence of %s, and this group would give that "
-                          "service up. See docs/topics/old-groups.md#an-upgrade-that-waits",
-                          service);
-    } else {
-        (void)text_append(text, size,
-                          "the leader hasn't read the fences of %s yet. If that lasts, see why: %s",
-                          service, ADVICE(ready, service));
-    }
-    return true;
 }

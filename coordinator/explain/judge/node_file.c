@@ -31,9 +31,7 @@ uint32_t node_file_find_unheard(const struct facts *facts) {
  * over each node's region from its noctuad.yaml. If that command would be refused now, says instead
  * what must happen first. */
 static void advise_accepting(const struct facts *facts, struct node_file_trouble *ret) {
-    if (!state_has(facts->state, FEATURE_REGION_CORRECTION)) {
-        (void)TEXT_APPEND(ret->cure, "upgrade all nodes first");
-    } else if (facts_is_cut_off(facts) || node_file_find_unheard(facts) != NONE_INDEX) {
+    if (facts_is_cut_off(facts) || node_file_find_unheard(facts) != NONE_INDEX) {
         (void)TEXT_APPEND(ret->cure, "accept the region once all nodes answer");
     } else {
         (void)TEXT_APPEND(ret->cure, "run");

@@ -190,8 +190,7 @@ static bool move_is_leaving_region(const struct facts *facts, uint32_t service) 
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     const struct run *run = state_find_before_switch(facts->state, service);
-    if (execution->is_ruled && execution_is_moving(execution) && move_is_leaving(s) &&
-        move_may_be_replaced(s)) {
+    if (execution_is_moving(execution) && move_is_leaving(s) && move_may_be_replaced(s)) {
         /* The rule deals with both regions, unless a failover is about to replace a switchover. */
         return !s->suspect.open || move_holds_failover(s, true);
     }
@@ -348,18 +347,6 @@ static void say_gate_closed_until(struct reasons *reasons, enum gate gate, uint6
     }
 }
 
-/* Whether the rule rules the region out because earlier cut-overs without DNS were fruitless. Below
- * FEATURE_RULE_ROWS, the ruling names no row, so its notes must tell. */
-static bool needs_dns_after_tries(const struct state *state, uint32_t service, uint32_t region) {
-    const struct ruling *ruling = &state->services[service].ruling;
-    if (state_has(state, FEATURE_RULE_ROWS)) {
-        return rule_row_needs_dns_after_tries(ruling->regions[region].lack_row);
-    }
-    bool has_died_again = ruling->has_come_back && !errors_are_the_reason(state, service);
-    return ruling->regions[region].lack == REASON_NO_DNS &&
-           (ruling->retry_ms != 0 || has_died_again);
-}
-
 /* Appends, for each standby, why the policy won't choose it. */
 static void say_no_destination(struct reasons *reasons) {
     const struct state *state = reasons->facts->state;
@@ -376,7 +363,8 @@ static void say_no_destination(struct reasons *reasons) {
         uint32_t lack = ruling->regions[r].lack;
         if (reason_needs_own_text(lack) || lack == REASON_NOT_STARTED) {
             concern_say(next_reason(reasons), "%s %s", name, reason_text(lack));
-            has_stopped_trying = has_stopped_trying || needs_dns_after_tries(state, service, r);
+            has_stopped_trying =
+                has_stopped_trying || rule_row_needs_dns_after_tries(ruling->regions[r].lack_row);
         } else if (why_not[r] == GATE_TARGET_HEALTHY && looks_down(&standby)) {
             outage_say_down(reasons->facts, &standby, next_reason(reasons));
             concern_say(reasons->text, ", too");

@@ -355,8 +355,7 @@ static enum outage_url watch_url(const struct facts *facts, uint32_t service,
     const struct service *s = &facts->state->services[service];
     const struct served_facts served = served_find_facts(facts, service);
     enum outage_url noted = s->outage.notes.url;
-    if (!state_has(facts->state, FEATURE_OUTAGE_DOUBTS) || s->outage.of_errors ||
-        s->outage.epoch != 0) {
+    if (s->outage.of_errors || s->outage.epoch != 0) {
         return noted;
     }
     uint64_t fall_ms = pace_fall_ms(&facts->state->spec.services[service]) + REPORT_INTERVAL_MS;
@@ -367,8 +366,7 @@ static enum outage_url watch_url(const struct facts *facts, uint32_t service,
     facts_view_databases(facts, service, &databases);
     if (service_databases_have_died(&databases, s->active)) {
         bool is_tried = memory->bad_count > 0 || memory->good_count >= URL_GOOD_MIN;
-        bool waits = state_has(facts->state, FEATURE_URL_EVIDENCE) && !is_tried &&
-                     noted == OUTAGE_URL_UNTRIED &&
+        bool waits = !is_tried && noted == OUTAGE_URL_UNTRIED &&
                      service_databases_are_silent(&databases, s->active);
         return waits ? noted : OUTAGE_URL_FAILS;
     }

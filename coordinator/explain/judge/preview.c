@@ -170,10 +170,10 @@ static void adopt_above_fences(const struct facts *facts, struct move_preview *p
     const struct service *s = &facts->state->services[preview->service];
     /* A service that was given up has its margin already. */
     bool follows_recovery = service_awaits_adoption(s) && !service_is_given_up(s);
-    if (newest != 0 && follows_recovery && state_has(facts->state, FEATURE_SMALL_EPOCHS)) {
+    if (newest != 0 && follows_recovery) {
         newest += EPOCH_RIVAL_MARGIN; /* the group that wrote the fence may still be running */
     }
-    if (newest >= preview->epoch && state_has(facts->state, FEATURE_ADOPT_ABOVE_FENCES)) {
+    if (newest >= preview->epoch) {
         preview->epoch = newest + 1;
     }
     preview->gates[GATE_TARGET_READY].result = GATE_NOT_APPLICABLE;
@@ -268,9 +268,8 @@ static bool holds_up_failover(const struct facts *facts, uint32_t service) {
 static void read_switchover_gate(const struct facts *facts, struct move_preview *ret) {
     const struct state *state = facts->state;
     struct gate_reading *gate = &ret->gates[GATE_TARGET_READY];
-    bool is_ruled = state_has(state, FEATURE_RULINGS);
-    bool needs_failover = is_ruled && ret->to != state->services[ret->service].active &&
-                          holds_up_failover(facts, ret->service);
+    bool needs_failover =
+        ret->to != state->services[ret->service].active && holds_up_failover(facts, ret->service);
     bool lacks_dns = !dns_can_follow(facts, ret->service, ret->to);
     if (gate->result != GATE_PASS) {
         return;
@@ -278,7 +277,7 @@ static void read_switchover_gate(const struct facts *facts, struct move_preview 
     if (needs_failover ||
         (lacks_dns && state->spec.services[ret->service].policy.switchover_needs_dns)) {
         close_ready_gate(ret, needs_failover ? GATE_TARGET_NEEDS_FAILOVER : GATE_TARGET_LACKS_DNS);
-    } else if (lacks_dns && is_ruled) {
+    } else if (lacks_dns) {
         /* The preview warns of this, so the rule won't end the move because of it. */
         gate->value = GATE_TARGET_LACKS_DNS;
     }
@@ -335,9 +334,6 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     if (kind != EXECUTION_ADOPT && !service_is_managed(s)) {
         return CORE_NOT_ADOPTED;
     }
-    if (kind == EXECUTION_TRY && !state_has(state, FEATURE_TRIES)) {
-        return CORE_NOT_SUPPORTED;
-    }
     /* state_apply enforces the same rules for the destination. */
     if (!spec_may_serve(&state->spec, service, to) ||
         !execution_kind_may_name(kind, to, s->active, s->half_moved)) {
@@ -346,10 +342,6 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     begin_preview(facts, service, to, kind, ret);
     if (service_awaits_adoption(s)) {
         skipped_gates |= overrides_in_force(facts, service, to, view);
-    }
-    if (state->spec.services[service].database_count == 0) {
-        /* Nodes below feature level 5 refuse an entry that names these gates. */
-        skipped_gates &= ~(GATE_BIT(GATE_DATABASE_TARGET) | GATE_BIT(GATE_DATABASE_SOURCE));
     }
     ret->skipped_gates = skipped_gates;
     struct policy_input own_input;

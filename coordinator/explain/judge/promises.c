@@ -278,8 +278,8 @@ static bool cuts_over_after_copies(const struct state *state, uint32_t service) 
 static bool still_waits_for_copies(const struct state *state, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     return execution->of_errors ||
-           (execution->is_ruled && execution->automatic && !move_has_cut_over(execution) &&
-            cuts_over_after_copies(state, service));
+           (execution_kind_moves(execution->kind) && execution->automatic &&
+            !move_has_cut_over(execution) && cuts_over_after_copies(state, service));
 }
 
 struct promise promise_of_failover(const struct facts *facts, uint32_t service, uint32_t to) {
@@ -342,7 +342,8 @@ static uint64_t step_spent_ms(const struct facts *facts, uint32_t service,
     /* The leader may deliberately hold back the steps that take the service from the old region
      * (the cut-over; see core/rule.h). Such a delay doesn't mean that the step is slow, so count
      * its time only from its actual start. */
-    bool was_ruled = execution->is_ruled && step_kinds[step->kind].move_stage == MOVE_CUTS_OVER;
+    bool was_ruled = execution_kind_moves(execution->kind) &&
+                     step_kinds[step->kind].move_stage == MOVE_CUTS_OVER;
     uint64_t since_wall_ms =
         larger(execution->start_wall_ms, was_ruled ? step->started_wall_ms : 0);
     for (uint32_t i = 0; i < execution->step_count; i++) {

@@ -69,12 +69,6 @@ static const char *find_login_trouble(const struct facts *facts, uint32_t node, 
         const char *trouble = report->mongo[service].members[i].trouble;
         if (mongo_trouble_is_login(trouble)) {
             uint32_t fault = report->login_faults[service];
-            if (fault == LOGIN_FAULT_NONE && text_equal(trouble, "key_encrypted")) {
-                /* A node in a group below feature level 4 doesn't report `login_faults`. If that
-                 * node can't log in because its TLS key file is encrypted, only the member's
-                 * `trouble` says so. */
-                fault = LOGIN_FAULT_NO_PASSPHRASE;
-            }
             return login_faults[fault < LOGIN_FAULT_COUNT ? fault : LOGIN_FAULT_NONE];
         }
     }

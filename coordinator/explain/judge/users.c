@@ -7,7 +7,6 @@
 #include "core/errors.h"
 #include "core/lease.h"
 #include "core/move.h"
-#include "explain/course.h"
 #include "explain/group.h"
 #include "explain/outage.h"
 #include "explain/served.h"
@@ -78,7 +77,7 @@ static enum users_get judge_without_quorum(const struct facts *facts, uint32_t s
 enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t alarms) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    uint32_t region = service_is_managed(s) ? course_users_region(s) : NONE_INDEX;
+    uint32_t region = service_is_managed(s) ? move_users_region(s) : NONE_INDEX;
     if (region >= state->spec.region_count) {
         return USERS_UNKNOWN;
     }

@@ -17,8 +17,7 @@ static const struct {
     [SILENCE_BAD_ANSWER] =
         {"the answer can't be read as a query's result: try the query at the check's `url`",
          "the answer is not one of CloudWatch"},
-    [SILENCE_BAD_QUESTION] = {"the query gives no number: try it in Prometheus",
-                              "CloudWatch has no alarm of that name"},
+    [SILENCE_BAD_QUESTION] = {"", "CloudWatch has no alarm of that name"},
     [SILENCE_TLS] = {"the TLS handshake with Prometheus fails",
                      "the TLS handshake with CloudWatch fails"},
     [SILENCE_DENIED] = {"Prometheus refuses the credentials in `headers`",

@@ -31,7 +31,7 @@ void ready_add_try(struct ready *ready) {
     const struct try_record *record = tries_find_record(facts->state, ready->service, to);
     bool is_cold = capacity_is_cold(facts->state, ready->service, to);
     bool is_worth_a_row = record == NULL ? is_cold : is_cold || !record->is_of_move;
-    if (!state_has(facts->state, FEATURE_TRIES) || !is_worth_a_row) {
+    if (!is_worth_a_row) {
         return;
     }
     char text[CONCERN_TEXT_SIZE] = "";

@@ -76,27 +76,22 @@ TEST(test_approval, SHOWN) {
     }
 }
 
-/* It is the move of whoever approved it, from feature level 2 on. */
+/* It is the move of whoever approved it. */
 TEST(test_an_approved_move, SHOWN) {
-    for (uint32_t level = 1; level <= 2; level++) {
-        group_close(&group);
-        group_open_adopted(&group);
-        set_mode(MODE_ADVISE);
-        let_east_die(35000);
-        struct command *command = group_new(COMMAND_APPROVE);
-        (void)TEXT_COPY(command->choice.service, "nocturnal");
-        (void)TEXT_COPY(command->choice.to, "us-west-2");
-        (void)TEXT_COPY(command->origin.reason, "INC-4711");
-        command->choice.epoch = 2;
-        assert_int_equal(group_do(&group, command), CORE_OK);
-        command = group_await_decide(&group, WITHOUT_EAST, east_down);
-        group.state->feature_level = level;
-        assert_int_equal(group_do(&group, command), CORE_OK);
-        const struct execution *execution = group_execution(&group);
-        assert_true(execution->automatic);
-        assert_string_equal(execution->actor, level == 1 ? "auto" : "alice");
-        assert_string_equal(execution->reason, level == 1 ? "" : "INC-4711");
-    }
+    set_mode(MODE_ADVISE);
+    let_east_die(35000);
+    struct command *command = group_new(COMMAND_APPROVE);
+    (void)TEXT_COPY(command->choice.service, "nocturnal");
+    (void)TEXT_COPY(command->choice.to, "us-west-2");
+    (void)TEXT_COPY(command->origin.reason, "INC-4711");
+    command->choice.epoch = 2;
+    assert_int_equal(group_do(&group, command), CORE_OK);
+    command = group_await_decide(&group, WITHOUT_EAST, east_down);
+    assert_int_equal(group_do(&group, command), CORE_OK);
+    const struct execution *execution = group_execution(&group);
+    assert_true(execution->automatic);
+    assert_string_equal(execution->actor, "alice");
+    assert_string_equal(execution->reason, "INC-4711");
 }
 
 /* Right behind a TICK the leader has no report that is younger: the votes stand all the same, in
@@ -257,16 +252,6 @@ TEST(test_a_missing_fence_is_named, SHOWN) {
     keep(document_status(&facts));
     assert_non_null(
         strstr(json_string_value(at("concerns.0.text")), "no fence in the replica set's tags"));
-}
-
-TEST(test_a_cause_needs_feature_level_4, SHOWN) {
-    struct command_step refusal = {.step = 1, .outcome = STEP_REFUSED, .cause = STEP_CAUSE_OTHER};
-    group.state->feature_level = 3;
-    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
-    assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK);
-    assert_int_equal(group_step(&group, COMMAND_OUTCOME, &refusal), CORE_NOT_SUPPORTED);
-    refusal.cause = STEP_CAUSE_UNRECORDED;
-    assert_int_equal(group_step(&group, COMMAND_OUTCOME, &refusal), CORE_OK);
 }
 
 TEST(test_sentences_come_with_their_parts, SHOWN) {
@@ -528,22 +513,20 @@ TEST(test_a_number_that_is_set_back, SHOWN) {
     assert_false(is_short_of_capacity(&facts));
 }
 
+/* After a move of an old release, the state says that it asked for no replicas. */
 TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
     struct copies_facts copies = {
         .known = true, .asked = 2, .read_ms = 1, .words = "", .epoch = UINT64_MAX};
     struct facts facts;
     (void)spec_add_capacity(&group.state->spec, "app");
     group.state->spec.services[0].capacity[0].replicas = 6;
-    group.state->feature_level = 2;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     group_carry_out(&group);
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.copies = tell_copies;
     facts.readings_context = &copies;
-    assert_false(is_short_of_capacity(&facts));
-    struct command *command = group_new(COMMAND_FEATURE);
-    command->feature.level = 3;
-    assert_int_equal(group_do(&group, command), CORE_OK);
+    assert_true(is_short_of_capacity(&facts));
+    group_service(&group)->raise = (struct raise){.epoch = group_execution(&group)->epoch};
     assert_false(is_short_of_capacity(&facts));
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
     group_carry_out(&group);

@@ -135,33 +135,6 @@ TEST(test_a_pause_after_the_promotion_stops_all_writes, SHOWN) {
 
 /* --- a destination in trouble --- */
 
-TEST(test_at_level_4_a_switchover_waits_and_is_ended, SHOWN) {
-    open_with(0);
-    group.state->feature_level = group.supports = 4;
-    begin_switchover(STEP_SWITCH);
-    pass(west_down, 5);
-    expect_alarms(HELP);
-    expect_status("SWITCH WAITS",
-                  "Users may be unable to write. The move of nocturnal to "
-                  "us-west-2 waits: us-west-2 is down. "
-                  "Users are in us-east-1, "
-                  "which is up; no region has the lease. The move goes on when us-west-2 is up. "
-                  "The choices: noctuactl explain nocturnal");
-    pass(west_down, 30);
-    expect_alarms(TURNED);
-    expect_status("MOVE ENDED",
-                  "Users are served. nocturnal: us-west-2 could not take the users, so Noctua "
-                  "ended the switchover; "
-                  "nothing was promoted. Users are in us-east-1, which is up and has the lease. "
-                  "The details: noctuactl history nocturnal");
-    expect_ending("ended");
-    explain();
-    expect_text("headline", "NOT MOVED: epoch 2: us-west-2 could not take the users, so Noctua "
-                            "ended the switchover; nothing was promoted");
-    pass(all_up, 300);
-    expect_alarms(0);
-}
-
 TEST(test_a_switchover_that_has_taken_only_the_lease_is_ended_at_once, SHOWN) {
     open_with(0);
     begin_switchover(STEP_SWITCH);
@@ -175,6 +148,20 @@ TEST(test_a_switchover_that_has_taken_only_the_lease_is_ended_at_once, SHOWN) {
     expect_ending("ended");
     pass(all_up, 300);
     expect_alarms(0);
+}
+
+/* Old releases recorded no cause. */
+TEST(test_an_ending_without_a_cause, SHOWN) {
+    struct move move = {.kind = EXECUTION_SWITCHOVER, .epoch = 2, .to = "us-west-2"};
+    char ended[CONCERN_TEXT_SIZE] = "", undone[CONCERN_TEXT_SIZE] = "";
+    ending_say(&(struct ending){ENDING_ENDED, &move, ""}, ended);
+    assert_string_equal(
+        ended,
+        "us-west-2 could not take the users, so Noctua ended the switchover; nothing was promoted");
+    ending_say(&(struct ending){ENDING_UNDONE, &move, "us-east-1"}, undone);
+    assert_string_equal(
+        undone,
+        "us-west-2 was down, so Noctua began epoch 3 to undo the switchover, back to us-east-1");
 }
 
 /* The leader's clock was an hour ahead when the move began. */
@@ -211,32 +198,20 @@ TEST(test_a_destination_may_fail_during_the_runbook, SHOWN) {
     expect_alarms(HELP);
 }
 
-TEST(test_at_level_4_a_destination_that_has_returned_or_is_sick, SHOWN) {
+TEST(test_a_destination_that_has_returned, SHOWN) {
     open_with(0);
-    group.state->feature_level = group.supports = 4;
     begin_failover(east_down);
     carry_on_until(STEP_SWITCH);
     pass(both_down, 3);
-    expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
-                          "down; no region has the lease. The move goes on when us-west-2 has been "
-                          "up for 30s.");
-    pass(east_down, 3);
-    expect_course("returned",
-                  "The move waits: us-west-2 was down a moment ago. Users are in us-east-1, which "
-                  "is down; no region has the lease. The move goes on when us-west-2 has been up "
-                  "for 30s.");
-    expect_alarms(HELP);
-
-    open_with(0);
-    group.state->feature_level = group.supports = 4;
-    begin_failover(east_down);
-    carry_on_until(STEP_SWITCH);
-    group.errors[WEST] = ERRORS_MANY;
-    pass(all_up, 3);
     expect_course(
-        "sick", "The move waits: us-west-2 fails many of its probes. Users are in us-east-1, which "
-                "is up; no region has the lease. The move goes on when us-west-2 is clearly better "
-                "than us-east-1.");
+        "down",
+        "The move waits: us-west-2 is down. Users are in us-east-1, which is down; no region has "
+        "the lease. Unless that changes, Noctua ends the move at 22:14:25 UTC (in 28s).");
+    pass(east_down, 3);
+    expect_course("returned", "The move waits: us-west-2 was down a moment ago. Users are in "
+                              "us-east-1, which is down; no region has the lease. Unless that "
+                              "changes, Noctua ends the move at 22:15:55 UTC (in 115s).");
+    expect_alarms(HELP);
 }
 
 TEST(test_an_undo_asks_nobody_to_mend_the_service, SHOWN) {
@@ -350,25 +325,16 @@ TEST(test_errors_say_why_a_cold_standby_is_not_tried_again, SHOWN) {
                 "start, so errors don't raise it again before 22:43:23 UTC (in 30 minutes)");
 }
 
-TEST(test_at_level_4_records_wait_and_give_way, SHOWN) {
+TEST(test_records_wait_for_a_destination_that_is_down, SHOWN) {
     open_with(0);
-    group.state->feature_level = group.supports = 4;
-    begin_switchover(STEP_DNS);
+    assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
+    carry_on_until(STEP_DNS);
     pass(west_down, 8);
-    expect_alarms(HELP);
-    expect_status("SUSPECT", "Users may be unable to write. us-west-2 is "
-                             "down, and users are still in us-east-1. nocturnal "
-                             "moves to us-east-1 in 23s, and serves all users in about 91s. "
-                             "To stop it: noctuactl veto nocturnal --for 30m --reason \"...\"");
+    expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is up; "
+                          "us-west-2 has the lease. The records follow when us-west-2 is up. "
+                          "Noctua never gives up a person's failover.");
+    show(document_status, LEADER_PLACE);
     expect_text("concerns.1.word", "RECORDS WAIT");
-    expect_text("concerns.1.text",
-                "the move to us-west-2 waits: us-west-2 is down. Users are in us-east-1, which is "
-                "up; us-west-2 has the lease. The records follow when us-west-2 is up");
-    expect_text("services.0.state", "confirming");
-    pass(west_down, 30);
-    assert_int_equal(group_execution(&group)->turn, TURN_TAKEOVER);
-    expect_alarms(0);
-    expect_ending("gave-way");
 }
 
 TEST(test_a_failover_of_a_person_waits, SHOWN) {
@@ -393,18 +359,15 @@ static void expect_course_part(uint32_t node, const char *part) {
 }
 
 TEST(test_no_undo_is_promised_for_a_half_moved_service, SHOWN) {
-    for (uint32_t level = 4; level <= 5; level++) {
-        open_with(0);
-        group.state->feature_level = group.supports = level;
-        begin_switchover(STEP_SWITCH);
-        group_service(&group)->half_moved = true;
-        pass(west_down, 60);
-        expect_course_part(LEADER_PLACE, "Noctua doesn't give this move up by itself");
-        assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
-        expect_course_part(LEADER_PLACE, "us-west-2 is down, and alice paused moves");
-        expect_course_part(LEADER_PLACE, "After the pause, the move goes on when us-west-2 is up");
-        expect_text("command", "noctuactl cancel nocturnal --reason \"...\"");
-    }
+    open_with(0);
+    begin_switchover(STEP_SWITCH);
+    group_service(&group)->half_moved = true;
+    pass(west_down, 60);
+    expect_course_part(LEADER_PLACE, "Noctua doesn't give this move up by itself");
+    assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
+    expect_course_part(LEADER_PLACE, "us-west-2 is down, and alice paused moves");
+    expect_course_part(LEADER_PLACE, "After the pause, the move goes on when us-west-2 is up");
+    expect_text("command", "noctuactl cancel nocturnal --reason \"...\"");
 }
 
 TEST(test_a_step_at_work_does_not_hide_a_dead_destination, SHOWN) {
@@ -415,18 +378,6 @@ TEST(test_a_step_at_work_does_not_hide_a_dead_destination, SHOWN) {
     }
     group.state->services[0].back_ms[WEST] = STEADY_DOWN;
     expect_course_part(LEADER_PLACE, "not yet in force everywhere, and us-west-2 is down");
-}
-
-TEST(test_at_level_4_a_step_at_work_promises_no_switch_to_a_dead_destination, SHOWN) {
-    open_with(0);
-    group.state->feature_level = group.supports = 4;
-    begin_switchover(STEP_LEASE);
-    begin_step(STEP_LEASE);
-    struct execution *execution = &group_service(&group)->execution;
-    execution->steps[execution_find_step(execution, STEP_LEASE) - execution->steps].kind =
-        STEP_PROMOTE;
-    group.state->services[0].back_ms[WEST] = STEADY_DOWN;
-    expect_course_part(LEADER_PLACE, "goes on after that if us-west-2 is up");
 }
 
 static void expect_users_in(size_t region_count) {
@@ -522,36 +473,4 @@ TEST(test_released_records_do_not_play_down_a_later_outage, SHOWN) {
     show(document_status, LEADER_PLACE);
     assert_true(text_starts_with(json_string_value(at("summary")),
                                  "Users seem to get no service. us-west-2 is down. "));
-}
-
-TEST(test_a_move_below_level_4, SHOWN) {
-    open_with(0);
-    group.state->feature_level = group.supports = 3;
-    begin_failover(east_down);
-    carry_on_until(STEP_SWITCH);
-    pass(both_down, 60);
-    expect_alarms(HELP);
-    expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
-                          "down; no region has the lease. The move goes on when us-west-2 has been "
-                          "up for 30s.");
-    pass(east_down, 35);
-    carry_on_until(STEP_DNS);
-    expect_course("step", "The move waits: step dns has not ended. Users are in us-east-1, which "
-                          "is down; us-west-2 has the lease. The move goes on after that.");
-}
-
-TEST(test_at_level_4_a_failover_outlasts_its_runbook_and_its_copies, SHOWN) {
-    open_with(WITH_RUNBOOK);
-    group.state->feature_level = group.supports = 4;
-    begin_failover(east_down);
-    carry_on_until(STEP_SWITCH);
-    expect_course_part(LEADER_PLACE,
-                       "ended by 22:23:54 UTC (in 10 minutes), the move goes on without it");
-
-    open_with(WITH_COPIES);
-    group.state->feature_level = group.supports = 4;
-    begin_failover(east_down);
-    begin_step(STEP_CAPACITY);
-    end_lease();
-    expect_course_part(LEADER_PLACE, "when us-west-2 is ready, or when ready_within is over");
 }

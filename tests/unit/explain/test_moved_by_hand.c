@@ -196,7 +196,6 @@ TEST(test_the_primary_that_an_open_failover_has_left_is_not_adopted, SHOWN) {
     group_service(&group)->execution = (struct execution){
         .kind = EXECUTION_FAILOVER,
         .phase = EXECUTION_RUNNING,
-        .has_stages = true,
         .from = WEST,
         .to = EAST,
         .steps = {{.kind = STEP_DNS, .phase = STEP_DONE}, {.kind = STEP_CAPACITY}},

@@ -36,8 +36,6 @@ TEST(a_file_names_another_region, SHOWN) {
                    "eu-west-1. If the file is wrong");
     expect_text("nodes.2.file_region", "eu-west-2");
     expect_null("nodes.1.file_region");
-    group.state->feature_level = 3;
-    expect_warning("upgrade all nodes first");
 }
 
 TEST(accepting_is_advised_only_while_all_nodes_report, SHOWN) {

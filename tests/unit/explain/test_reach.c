@@ -134,7 +134,7 @@ TEST(test_ready_warns_of_a_worse_or_untold_move, SHOWN) {
         "noctuad.yaml there\n");
 }
 
-TEST(test_ready_is_quiet_about_new_and_older_nodes, SHOWN) {
+TEST(test_ready_is_quiet_about_new_nodes_and_reports_without_reach, SHOWN) {
     begin();
     group.reports[EU]->pages = false;
     group.reports[EU]->tells_reach = false;

@@ -442,14 +442,6 @@ TEST(test_the_person_learns_that_noctua_has_stopped_trying_without_dns, TOLD) {
     expect_said(document_status, "summary", "Noctua waits up to an hour for DNS");
 }
 
-TEST(test_that_is_also_told_while_no_rows_are_recorded, TOLD) {
-    wait_for_dns();
-    played->state->feature_level = played->supports = feature_first_level(FEATURE_RULE_ROWS) - 1;
-    assert_false(play_lead(played, 2));
-    assert_int_equal(group_service(played)->ruling.regions[WEST].lack_row, 0);
-    expect_said(document_status, "summary", "Noctua waits up to an hour for DNS");
-}
-
 TEST(test_no_move_is_announced_while_noctua_waits_for_dns, TOLD) {
     wait_for_dns();
     for (int i = 0; i < 8; i++) {
@@ -499,9 +491,8 @@ static void expect_row_against_west(const char *row) {
     expect_text("rule_rows.0.row", row);
 }
 
-static void block_errors_for_want_of_dns(uint32_t level) {
+static void block_errors_for_want_of_dns(void) {
     played = play_open(0);
-    played->state->feature_level = played->supports = level;
     played->input.readings[0].zones_fail = true;
     play_errors(played, EAST, ERRORS_TOO_MANY, false);
     play_errors(played, WEST, ERRORS_FEW, true);
@@ -509,7 +500,7 @@ static void block_errors_for_want_of_dns(uint32_t level) {
 }
 
 TEST(test_the_row_that_keeps_a_region_with_errors_is_named, TOLD) {
-    block_errors_for_want_of_dns(FEATURE_LEVEL_NEWEST);
+    block_errors_for_want_of_dns();
     expect_row_against_west("no_dns");
     expect_part("rule_rows.0.text", "A region that still answers keeps its lease");
     expect_said(last_blocked_event, "text", "every region is ruled out");
@@ -517,7 +508,7 @@ TEST(test_the_row_that_keeps_a_region_with_errors_is_named, TOLD) {
 }
 
 TEST(test_the_history_has_each_row_that_holds_behind_one_gate, TOLD) {
-    block_errors_for_want_of_dns(FEATURE_LEVEL_NEWEST);
+    block_errors_for_want_of_dns();
     played->input.readings[0].zones_fail = false;
     played->input.readings[0].cannot_sign = true;
     assert_false(play_lead(played, 2 * CONFIRM_S));
@@ -530,22 +521,6 @@ TEST(test_another_row_with_the_same_reason_is_told_apart, TOLD) {
     wait_for_dns();
     assert_false(play_lead(played, 2 * CONFIRM_S));
     expect_row_against_west("no_dns_after_recovery");
-}
-
-/* Nodes of the last release couldn't read an entry or a snapshot that has a row. */
-TEST(test_no_row_is_recorded_below_its_feature_level, TOLD) {
-    block_errors_for_want_of_dns(feature_first_level(FEATURE_RULE_ROWS) - 1);
-    assert_int_equal(group_service(played)->ruling.regions[WEST].lack, REASON_NO_DNS);
-    assert_int_equal(group_service(played)->ruling.regions[WEST].lack_row, 0);
-    expect_said(last_blocked_event, "kind", "blocked");
-    assert_int_equal(json_array_size(at("rule_rows")), 0);
-
-    struct command *command = group_new_ruling(played, 0, ALLOW_PREPARING);
-    command->ruling.ruling.row = 1;
-    assert_int_equal(group_do(played, command), CORE_NOT_SUPPORTED);
-    command = group_new_ruling(played, 0, ALLOW_PREPARING);
-    command->ruling.ruling.regions[WEST].lack_row = 1;
-    assert_int_equal(group_do(played, command), CORE_NOT_SUPPORTED);
 }
 
 TEST(test_the_row_that_holds_and_then_ends_a_move_is_named, TOLD) {

@@ -104,33 +104,28 @@ TEST(test_the_second_run_waits_for_the_end_of_the_move, SHOWN) {
 }
 
 TEST(test_the_second_run_holds_moves_until_it_ends, SHOWN) {
-    for (uint32_t level = 4; level <= 5; level++) {
-        fail_over_with_failed_run();
-        group_carry_out(&group);
-        group.state->feature_level = level;
-        struct command *command = group_new(COMMAND_RUN);
-        command->run = (struct command_run){
-            .service = "nocturnal", .runbook = "prepare", .spec_index = group.state->spec_index};
-        assert_int_equal(group_do(&group, command), CORE_OK);
-        const struct override *veto = state_override(group.state, OVERRIDE_VETO, "nocturnal", NULL);
-        assert_int_equal(veto == NULL ? 0 : veto->until_ms,
-                         level == 4 ? 0 : group.wall_ms + 600000);
-        command = group_new(COMMAND_RUN_STEP);
-        command->run_step = (struct command_run_step){
-            .number = group.state->applied_index, .phase = RUN_STEP_STARTED, .node_id = EU + 1};
-        uint64_t number = command->run_step.number;
-        assert_int_equal(group_do(&group, command), CORE_OK);
-        if (level == 5) {
-            pass((enum opinion_value[REGION_MAX]){OPINION_UP, OPINION_DOWN}, 40);
-            assert_true(group_service(&group)->suspect.open);
-        }
-        command = group_new(COMMAND_RUN_STEP);
-        command->run_step = (struct command_run_step){
-            .number = number, .phase = RUN_STEP_FAILED, .node_id = EU + 1};
-        assert_int_equal(group_do(&group, command), CORE_OK);
-        assert_null(state_override(group.state, OVERRIDE_VETO, "nocturnal", NULL));
-        assert_false(group_service(&group)->suspect.open);
-    }
+    fail_over_with_failed_run();
+    group_carry_out(&group);
+    struct command *command = group_new(COMMAND_RUN);
+    command->run = (struct command_run){
+        .service = "nocturnal", .runbook = "prepare", .spec_index = group.state->spec_index};
+    assert_int_equal(group_do(&group, command), CORE_OK);
+    const struct override *veto = state_override(group.state, OVERRIDE_VETO, "nocturnal", NULL);
+    assert_non_null(veto);
+    assert_int_equal(veto->until_ms, group.wall_ms + 600000);
+    command = group_new(COMMAND_RUN_STEP);
+    command->run_step = (struct command_run_step){
+        .number = group.state->applied_index, .phase = RUN_STEP_STARTED, .node_id = EU + 1};
+    uint64_t number = command->run_step.number;
+    assert_int_equal(group_do(&group, command), CORE_OK);
+    pass((enum opinion_value[REGION_MAX]){OPINION_UP, OPINION_DOWN}, 40);
+    assert_true(group_service(&group)->suspect.open);
+    command = group_new(COMMAND_RUN_STEP);
+    command->run_step =
+        (struct command_run_step){.number = number, .phase = RUN_STEP_FAILED, .node_id = EU + 1};
+    assert_int_equal(group_do(&group, command), CORE_OK);
+    assert_null(state_override(group.state, OVERRIDE_VETO, "nocturnal", NULL));
+    assert_false(group_service(&group)->suspect.open);
 }
 
 TEST(test_a_second_run_during_a_move_does_not_hold_its_undo, SHOWN) {

@@ -86,10 +86,7 @@ TEST(test_an_unsteered_set_without_a_primary_pages, SHOWN_WITH_SET) {
     opinion->value = OPINION_DEGRADED;
     assert_int_equal(paged().alarm, ALARM_NO_PRIMARY);
     assert_non_null(strstr(paged().text, "moving won't help"));
-    group.state->feature_level = 3; /* the check votes, and the outage pages */
-    assert_int_equal(paged().alarm, ALARM_NONE);
-    group.state->feature_level = 4;
-    spec_of_set()->steer = MONGO_STEER_PRIMARY; /* likewise */
+    spec_of_set()->steer = MONGO_STEER_PRIMARY; /* the check votes, and the outage pages */
     assert_int_equal(paged().alarm, ALARM_NONE);
     spec_of_set()->steer = MONGO_STEER_NONE;
     opinion->value = OPINION_UNKNOWN; /* the node can't log in */
@@ -149,11 +146,10 @@ TEST(test_ready_warns_of_silent_sources, SHOWN) {
                         "check 5xx of us-west-2 is left out on n2: CloudWatch doesn't answer");
     checks_of(1, WEST)->silences[place] = SILENCE_OWN;
     assert_non_null(strstr(warning("sources"), "event credentials_not_renewed in its log"));
-    /* Below feature level 4, this code also stands for a query that Prometheus has accepted. */
     service->checks[place].type = CHECK_HTTP;
     (void)TEXT_COPY(service->checks[place].source.query, "up");
-    checks_of(1, WEST)->silences[place] = SILENCE_BAD_QUESTION;
-    assert_non_null(strstr(warning("sources"), "the query gives no number: try it in Prometheus"));
+    checks_of(1, WEST)->silences[place] = SILENCE_NO_NUMBER;
+    assert_non_null(strstr(warning("sources"), "the query's result is no number"));
 }
 
 TEST(test_ready_doubts_alarms, SHOWN) {

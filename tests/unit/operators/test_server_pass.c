@@ -160,25 +160,15 @@ TEST(test_output_is_asked_of_its_node, set_up, tear_down) {
 }
 
 TEST(test_nobody_takes_it, set_up, tear_down) {
-    static const struct {
-        enum error_code fate;
-        const char *message;
-    } rows[] = {
-        {ERROR_UNAVAILABLE, "n1 doesn't lead: ask n2, to which this node has no link"},
-        {ERROR_UNSUPPORTED,
-         "n1 doesn't lead: ask n2, whose version takes no requests from other nodes"},
-    };
     static struct tester tester;
     open_at_follower(&tester, VIEWER);
-    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        node.pass_fate = rows[i].fate;
-        const Noctua__Reply *reply = tester_query(&tester, "status", "", false);
-        expect(reply, 4, "NOT_LEADER");
-        assert_string_equal(reply->message, rows[i].message);
-        reply = tester_query(&tester, "status", "", true);
-        expect(reply, 0, "");
-        assert_true(reply->stale);
-    }
+    node.pass_fate = ERROR_UNAVAILABLE;
+    const Noctua__Reply *reply = tester_query(&tester, "status", "", false);
+    expect(reply, 4, "NOT_LEADER");
+    assert_string_equal(reply->message, "n1 doesn't lead: ask n2, to which this node has no link");
+    reply = tester_query(&tester, "status", "", true);
+    expect(reply, 0, "");
+    assert_true(reply->stale);
     leave(&tester);
 }
 

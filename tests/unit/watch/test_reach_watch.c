@@ -252,7 +252,7 @@ TEST(test_each_latch_is_tested_once, WATCHED) {
     assert_int_equal(node.looks, 2);
 }
 
-/* Below feature level 3 the reach watch doesn't run. */
+/* The reach watch may not have tested the latch yet. */
 TEST(test_a_latch_is_tested_without_the_reach_watch, WATCHED) {
     struct spec *spec = spec_example();
     spec_add_latch(spec);

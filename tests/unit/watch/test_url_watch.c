@@ -161,9 +161,6 @@ TEST(only_a_recent_success_since_the_vote_is_evidence, setup_scene, end) {
     assert_int_equal(poll_after(poller, 100), 1);
     assert_int_equal(poll_after(poller, 2000), 1);
     assert_true(reports_that_the_url_works());
-    kept->feature_level = 5;
-    assert_false(reports_that_the_url_works());
-    kept->feature_level = 6;
     test.scene->group.now_ms += 6000;
     assert_false(reports_that_the_url_works());
     assert_int_equal(poll_after(poller, 0), 1);

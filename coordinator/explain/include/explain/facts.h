@@ -62,7 +62,6 @@ struct stranger_facts {
     /* `up` is true if the link to that node is connected. `joining` is true if that node receives
      * the log, but has no vote yet. */
     bool up, joining;
-    bool is_learned; /* it has told its address itself, and isn't in `peers` */
     uint64_t match_index;
 };
 

@@ -77,7 +77,7 @@ struct operator_calls {
                    void *callback_context);
     bool (*was_removed)(void *context, const char *node); /* see state_has_removed */
     /* Sends bytes to another node, whose operator_server_on_passed gets them. ERROR_UNAVAILABLE: no
-     * link to it; ERROR_UNSUPPORTED: its version can't take them. */
+     * link to it. */
     enum error_code (*pass)(void *context, uint64_t node_id, bool answer, const void *bytes,
                             size_t size_bytes);
     /* The answer to operator_server_ask_for_page, which was called at `asked_ms`. */

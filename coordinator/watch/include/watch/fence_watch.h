@@ -1,9 +1,6 @@
 /* Looks for a successor's fence at the targets of each service with a lease. Only
  * such a fence stops a group that is cut off from granting leases beside a recovered group. The
- * inspector is too slow for this job: it reads one target at a time, and pauses during moves.
- *
- * Below FEATURE_SUCCESSORS, no fence stops a group. The watch then reads the fences of all adopted
- * services, to find out whether reaching that level would make the group give a service up. */
+ * inspector is too slow for this job: it reads one target at a time, and pauses during moves. */
 #ifndef WATCH_FENCE_WATCH_H
 #define WATCH_FENCE_WATCH_H
 
@@ -26,7 +23,5 @@ void fence_watch_note_return(struct fence_watch *watch);
 uint64_t fence_watch_doubts(const struct fence_watch *watch);
 /* Raises input->newest_fences to the fences that were read. */
 void fence_watch_add_fences(const struct fence_watch *watch, struct policy_input *input);
-/* Adds to input->newer_fenced and input->unread_fenced. */
-void fence_watch_hold_level(const struct fence_watch *watch, struct policy_input *input);
 
 #endif

@@ -84,11 +84,6 @@ void course_say(const struct course *course, char text[CONCERN_TEXT_SIZE]);
  * lease. This also works if the service has no open move. */
 void course_say_users(const struct state *state, uint32_t service, char text[CONCERN_TEXT_SIZE]);
 
-/* Returns the region to which Noctua last sent the service's users. move_users_region answers the
- * same question, but only this function is also right for a move that began while the group's
- * feature level was below 4. */
-uint32_t course_users_region(const struct service *service);
-
 /* Returns whether Noctua may be about to replace the open move: by undoing it, by redirecting it to
  * a third region, or by starting the next failover. A veto would prevent all three. */
 bool course_may_be_replaced(const struct state *state, uint32_t service);

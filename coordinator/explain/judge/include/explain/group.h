@@ -64,10 +64,6 @@ bool service_is_shown_moving(const struct service *service);
  * nodes has measured. Another node returns the time that it has measured itself. */
 uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service);
 
-/* If the feature level waits although every node is upgraded, writes why and what ends the wait,
- * and returns true. Only the leader knows. */
-bool facts_level_waits(const struct facts *facts, char *text, size_t size);
-
 enum clock_trouble {
     CLOCKS_FINE,
     /* A majority of the nodes' clocks agrees, but at least one clock differs from that majority. */

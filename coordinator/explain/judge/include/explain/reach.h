@@ -3,8 +3,8 @@
  * and the choice of the next leader use this.
  *
  * Something counts as unreachable only if a node's report says so. A node is therefore assumed to
- * reach everything if it is silent, if it hasn't tried yet, or if the group's feature level is
- * below 3. The parameter `node` is an index in state->nodes. The functions are pure. */
+ * reach everything if it is silent, or if it hasn't tried yet. The parameter `node` is an index in
+ * state->nodes. The functions are pure. */
 #ifndef EXPLAIN_REACH_H
 #define EXPLAIN_REACH_H
 
@@ -17,7 +17,8 @@
 
 /* Returns the node's last report, if that report can tell what the node reaches. It must be recent,
  * and must have been made under the current spec. It must also have the fields about reach, which
- * exist from feature level 3 on. Otherwise the function returns NULL. */
+ * a report about the state on disk lacks (observer_report_by_disk). Otherwise the function returns
+ * NULL. */
 const struct report *reach_report(const struct facts *facts, uint32_t node);
 
 /* Both functions search a node's report, and return NULL if they find nothing. reach_find_lost_link
