@@ -29,6 +29,11 @@ static struct span look_back(const struct score *score) {
         span.most = sample->served > span.most ? sample->served : span.most;
         span.has_checks_misled |= do_checks_mislead(score, sample);
     }
+    /* The page may tell of a lease that has run out since the last sample. */
+    uint32_t users = score->samples[score->count - 1].users[0];
+    if (score->sim->lease_ms > 0 && !judge_holds_lease(score->sim, 0, users)) {
+        span.least = 0;
+    }
     return span;
 }
 
