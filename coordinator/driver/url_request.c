@@ -260,7 +260,7 @@ static bool read_ca(struct url_request *request) {
         return false;
     }
     long size_bytes = BIO_get_mem_data(blocks, &bytes);
-    request->ca = size_bytes > 0 ? calloc(1, (size_t)size_bytes + 1) : NULL;
+    request->ca = calloc(1, (size_t)size_bytes + 1);
     if (request->ca != NULL) {
         memcpy(request->ca, bytes, (size_t)size_bytes); /* the bytes end without a NUL */
     }

@@ -88,8 +88,7 @@ static bool set_authorities(mongoc_uri_t *uri, const struct mongo_uri *from,
         (void)error_set(error, ERROR_LIMIT, "the path of tlsCAFile is too long");
         return false;
     }
-    bool good = pem_check_plain(path, error) == ERROR_OK &&
-                pem_read_certificate(path, &certificate, error) == ERROR_OK;
+    bool good = pem_read_certificate(path, &certificate, error) == ERROR_OK;
     X509_free(certificate);
     return good;
 }
@@ -97,8 +96,7 @@ static bool set_authorities(mongoc_uri_t *uri, const struct mongo_uri *from,
 static bool read_key(const char *path, const char *password, struct error *error) {
     X509 *certificate = NULL;
     EVP_PKEY *key = NULL;
-    bool good = pem_check_plain(path, error) == ERROR_OK &&
-                pem_read_certificate(path, &certificate, error) == ERROR_OK &&
+    bool good = pem_read_certificate(path, &certificate, error) == ERROR_OK &&
                 pem_read_key(path, password, &key, error) == ERROR_OK;
     if (good && !pem_belongs(certificate, key)) {
         (void)error_set(error, ERROR_INVALID, "%s: its key doesn't belong to its certificate",

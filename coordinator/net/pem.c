@@ -8,13 +8,10 @@
 #include <openssl/crypto.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/pkcs12.h>
 #include <openssl/ui.h>
 #include <openssl/x509v3.h>
 
 #include "base/file.h"
-#include "base/saved_text.h"
-#include "base/text.h"
 
 #define LABEL_SIZE 64 /* of a block: "PRIVATE KEY" */
 
@@ -35,102 +32,57 @@ void pem_never_ask(void) {
 
 /* --- what the file holds --- */
 
-/* Each of these functions returns whether the bytes are an object of that type in DER, the
- * binary encoding. */
-#define FORM(type)                                                                                 \
-    static bool is_##type(const unsigned char *bytes, long size_bytes) {                           \
-        void *made = d2i_##type(NULL, &bytes, size_bytes);                                         \
-        type##_free(made);                                                                         \
-        return made != NULL;                                                                       \
+/* Returns how many PEM blocks OpenSSL reads in a row, and copies the label of the first block. */
+static unsigned count_blocks(BIO *bio, char ret_first[LABEL_SIZE]) {
+    unsigned count = 0;
+    char *name = NULL;
+    char *header = NULL;
+    unsigned char *bytes = NULL;
+    long size_bytes = 0;
+    while (PEM_read_bio(bio, &name, &header, &bytes, &size_bytes) == 1) {
+        if (count == 0) {
+            (void)snprintf(ret_first, LABEL_SIZE, "%s", name);
+        }
+        OPENSSL_free(name);
+        OPENSSL_free(header);
+        OPENSSL_clear_free(bytes, (size_t)size_bytes);
+        count++;
     }
-FORM(X509)
-FORM(X509_CRL)
-FORM(PKCS12)
-FORM(PKCS7)
-FORM(X509_SIG) /* an encrypted key */
-#undef FORM
-
-static bool is_key(const unsigned char *bytes, long size_bytes) {
-    EVP_PKEY *key = d2i_AutoPrivateKey(NULL, &bytes, size_bytes);
-    EVP_PKEY_free(key);
-    return key != NULL;
+    return count;
 }
 
-static const struct {
-    bool (*is)(const unsigned char *bytes, long size_bytes);
-    const char *name, *command;
-} forms[] = {
-    {is_X509, "DER", "x509 -inform der"},
-    {is_key, "DER", "pkey -inform der"},
-    {is_X509_SIG, "DER", "pkey -inform der"},
-    {is_X509_CRL, "DER", "crl -inform der"},
-    {is_PKCS12, "PKCS#12", "pkcs12 -nodes"},
-    {is_PKCS7, "PKCS#7", "pkcs7 -inform der -print_certs"},
-};
-
-/* For a file without a PEM block: returns an error that names the file's format, or ERROR_OK if
- * the file is plain text. */
-static enum error_code name_form(const char *path, char *bytes, size_t size_bytes,
-                                 struct error *error) {
-    enum error_code code = ERROR_OK;
-    struct text_flaw flaw;
-    for (size_t i = 0; i < ARRAY_LENGTH(forms) && code == ERROR_OK; i++) {
-        if (forms[i].is((const unsigned char *)bytes, (long)size_bytes)) {
-            code = error_set(error, ERROR_INVALID,
-                             "%s is %s, not PEM: convert it with openssl %s -in FILE -out NEW",
-                             path, forms[i].name, forms[i].command);
-        }
+/* Returns how many blocks a person sees in the text, apart from those that are commented out. */
+static unsigned count_beginnings(const char *text) {
+    static const char begin[] = "-----BEGIN";
+    unsigned count = 0;
+    for (const char *line = text; *line != '\0';) {
+        size_t length = strcspn(line, "\n");
+        count += line[0] != '#' && memmem(line, length, begin, strlen(begin)) != NULL;
+        line += length + (line[length] == '\n');
     }
-    ERR_clear_error();
-    if (code == ERROR_OK && !saved_text_clean(bytes, &size_bytes, &flaw)) {
-        code = error_set(error, ERROR_INVALID, "%s is not PEM: %s", path, flaw.words);
-    }
-    return code;
+    return count;
 }
 
-/* Returns the length of the blank or invisible character at `at`, or 0 if there is none.
- * Examples are a byte order mark, and the indentation of text that was copied from a web page. */
-static size_t blank_length(const char *at, const char *end) {
-    size_t left = (size_t)(end - at);
-    return left > 0 && *at == '\r' ? 1 : text_blank_length(at, left);
-}
-
-static bool begins(const char *line, const char *end, const char *with) {
-    size_t length = strlen(with);
-    return (size_t)(end - line) >= length && memcmp(line, with, length) == 0;
-}
-
-/* Reduces the text, in place, to the lines from each BEGIN to its END, without leading and
- * trailing blanks. Empty lines are dropped, except the one after a block's headers ("DEK-Info:
- * ..."). Returns the new size. If there is no block, returns 0 and leaves the text unchanged. */
-static size_t keep_blocks(char *text, size_t size_bytes) {
-    char *to = text;
-    bool inside = false, in_header = false;
-    for (char *at = text, *next = NULL; at < text + size_bytes; at = next) {
-        char *end = memchr(at, '\n', size_bytes - (size_t)(at - text));
-        end = end != NULL ? end : text + size_bytes;
-        next = end + 1;
-        for (size_t blank = 0; (blank = blank_length(at, end)) > 0;) {
-            at += blank;
-        }
-        while (end > at && (unsigned char)end[-1] <= ' ') {
-            end--;
-        }
-        inside = inside || begins(at, end, "-----BEGIN ");
-        bool is_last = begins(at, end, "-----END ");
-        if (inside && end > at) {
-            bool is_header = memchr(at, ':', (size_t)(end - at)) != NULL;
-            if (in_header && !is_header && to < at) {
-                *to++ = '\n';
-            }
-            in_header = is_header;
-            memmove(to, at, (size_t)(end - at));
-            to += end - at;
-            *to++ = '\n'; /* after the file's last line, this overwrites the NUL */
-        }
-        inside = inside && !is_last;
+/* Checks that OpenSSL reads all blocks of the file. It takes a block that it doesn't recognize,
+ * such as an indented one, for surrounding text, and so would drop a CA or a revocation list in
+ * silence. `bytes` has a NUL after its end. */
+static enum error_code check_blocks(const char *path, const char *bytes, size_t size_bytes,
+                                    struct error *error) {
+    char label[LABEL_SIZE];
+    BIO *bio = BIO_new_mem_buf(bytes, (int)size_bytes);
+    unsigned count = bio == NULL ? 0 : count_blocks(bio, label);
+    BIO_free(bio);
+    if (pem_lacked_memory() || bio == NULL) {
+        return error_set(error, ERROR_NO_MEMORY, "no memory to read %s", path);
     }
-    return (size_t)(to - text);
+    if (count == 0 || count != count_beginnings(bytes) || strlen(bytes) != size_bytes) {
+        return error_set(error, ERROR_INVALID,
+                         "%s isn't valid PEM: it may be DER or PKCS#12 (convert it with openssl), "
+                         "UTF-16 (save it as UTF-8), or empty, cut off, indented or with changed "
+                         "line ends (copy the original file)",
+                         path);
+    }
+    return ERROR_OK;
 }
 
 enum error_code pem_open(const char *path, BIO **ret_bio, struct error *error) {
@@ -140,16 +92,11 @@ enum error_code pem_open(const char *path, BIO **ret_bio, struct error *error) {
     if (code != ERROR_OK) {
         return code;
     }
-    size_t kept_bytes = keep_blocks(bytes, size_bytes);
     ERR_clear_error();                  /* earlier errors would be blamed on this file */
     BIO *bio = BIO_new(BIO_s_secmem()); /* wiped when freed, because it may hold a key */
-    bool whole = bio != NULL &&
-                 (kept_bytes == 0 || BIO_write(bio, bytes, (int)kept_bytes) == (int)kept_bytes);
-    if (!whole) {
-        code = error_set(error, ERROR_NO_MEMORY, "no memory to read %s", path);
-    } else if (kept_bytes == 0) {
-        code = name_form(path, bytes, size_bytes, error);
-    }
+    code = bio != NULL && BIO_write(bio, bytes, (int)size_bytes) == (int)size_bytes
+               ? check_blocks(path, bytes, size_bytes, error)
+               : error_set(error, ERROR_NO_MEMORY, "no memory to read %s", path);
     file_forget(bytes, size_bytes);
     if (code != ERROR_OK) {
         BIO_free(bio);
@@ -176,42 +123,6 @@ enum error_code pem_check_end(const char *path, struct error *error) {
     return ERR_GET_LIB(last) == ERR_LIB_PEM && ERR_GET_REASON(last) == PEM_R_NO_START_LINE
                ? ERROR_OK
                : error_set(error, ERROR_INVALID, "%s is damaged", path);
-}
-
-/* Returns how many PEM blocks OpenSSL finds, and copies the label of the first block. */
-static unsigned count_blocks(BIO *bio, char ret_first[LABEL_SIZE]) {
-    unsigned count = 0;
-    char *name = NULL;
-    char *header = NULL;
-    unsigned char *bytes = NULL;
-    long size_bytes = 0;
-    while (PEM_read_bio(bio, &name, &header, &bytes, &size_bytes) == 1) {
-        if (count == 0) {
-            (void)snprintf(ret_first, LABEL_SIZE, "%s", name);
-        }
-        OPENSSL_free(name);
-        OPENSSL_free(header);
-        OPENSSL_clear_free(bytes, (size_t)size_bytes);
-        count++;
-    }
-    ERR_clear_error();
-    return count;
-}
-
-enum error_code pem_check_plain(const char *path, struct error *error) {
-    BIO *meant = NULL;
-    enum error_code code = pem_open(path, &meant, error);
-    if (code != ERROR_OK) {
-        return code;
-    }
-    char label[LABEL_SIZE];
-    BIO *saved = BIO_new_file(path, "r");
-    bool is_plain = saved != NULL && count_blocks(saved, label) == count_blocks(meant, label);
-    BIO_free(saved);
-    BIO_free(meant);
-    return is_plain ? ERROR_OK
-                    : error_set(error, ERROR_INVALID,
-                                "%s: save it without the blanks in front of its lines", path);
 }
 
 /* --- certificates and keys --- */
@@ -241,17 +152,10 @@ static enum error_code tell_content(const char *path, const char *what, struct e
     if (pem_open(path, &bio, error) != ERROR_OK) {
         return error->code;
     }
-    bool has_text = BIO_pending(bio) > 0;
-    bool has_block = count_blocks(bio, label) > 0;
+    (void)count_blocks(bio, label);
     BIO_free(bio);
-    return has_block
-               ? error_set(error, ERROR_INVALID, "%s: no %s in it, but \"%s\"", path, what, label)
-           : has_text ? error_set(error, ERROR_INVALID,
-                                  "%s: no whole %s in it: each line of it must stand on its own, "
-                                  "from -----BEGIN to -----END",
-                                  path, what)
-                      : error_set(error, ERROR_INVALID,
-                                  "%s: no %s in it: no line begins with -----BEGIN", path, what);
+    ERR_clear_error();
+    return error_set(error, ERROR_INVALID, "%s: no %s in it, but \"%s\"", path, what, label);
 }
 
 /* Returns an error that says why `what` couldn't be read. Empties OpenSSL's queue of errors. */

@@ -81,10 +81,7 @@ static enum error_code login_append_pem(const char *path, struct buffer *pem, st
         return code;
     }
     long size_bytes = BIO_get_mem_data(bio, &text);
-    if (size_bytes <= 0) {
-        code =
-            error_set(error, ERROR_INVALID, "%s is no PEM: no line begins with -----BEGIN", path);
-    } else if (!buffer_append(pem, text, (size_t)size_bytes)) {
+    if (!buffer_append(pem, text, (size_t)size_bytes)) {
         code = error_set(error, ERROR_NO_MEMORY, "no memory to read %s", path);
     }
     BIO_free(bio);

@@ -217,7 +217,7 @@ TEST(test_files_of_a_kubeconfig, set_up, tear_down) {
     get("", false);
     assert_good();
     assert_string_equal(outcome.server, "https://api.test:6443");
-    assert_string_equal(outcome.ca, CA);
+    assert_string_equal(outcome.ca, "\xef\xbb\xbfsubject: x\r\n" CA);
     assert_string_equal(outcome.certificate, CA);
     assert_string_equal(outcome.key, PEM("PRIVATE KEY"));
     assert_string_equal(outcome.authorization, "Authorization: Bearer abc");
@@ -244,7 +244,7 @@ TEST(test_wrong_files_of_a_kubeconfig, set_up, tear_down) {
     write_kubeconfig(", certificate-authority: none.crt", "{token: a}");
     assert_fails("", ERROR_NOT_FOUND, "/none.crt: No such file");
     write_kubeconfig(", certificate-authority: kube", "{token: a}");
-    assert_fails("", ERROR_INVALID, "/kube is no PEM");
+    assert_fails("", ERROR_INVALID, "/kube isn't valid PEM");
     write_kubeconfig(", certificate-authority-data: AAAA", "{token: a}");
     assert_fails("", ERROR_INVALID,
                  "kubeconfig kube: `certificate-authority-data` is no PEM in base64");

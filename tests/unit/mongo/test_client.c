@@ -392,7 +392,7 @@ TEST(a_passphrase_is_named_or_missing, setup, teardown) {
         {PASSWORD "empty", "/empty is empty", MONGO_RESULT_CREDENTIALS,
          LOGIN_FAULT_PASSPHRASE_SECRET},
         {PASSWORD "none", "/none", MONGO_RESULT_CREDENTIALS, LOGIN_FAULT_PASSPHRASE_SECRET},
-        {"&tlsCAFile=right", "right: no certificate in it", MONGO_RESULT_CREDENTIALS,
+        {"&tlsCAFile=right", "right isn't valid PEM", MONGO_RESULT_CREDENTIALS,
          LOGIN_FAULT_CA_FILE},
     };
     char directory[] = "/tmp/noctua-mongo-XXXXXX";

@@ -9,7 +9,6 @@
 #include <unistd.h>
 
 #include <openssl/pem.h>
-#include <openssl/pkcs12.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -17,6 +16,10 @@
 #include "net/pem.h"
 
 static char directory[] = "/tmp/noctua-pem-XXXXXX";
+
+#define NO_PEM                                                                                     \
+    " isn't valid PEM: it may be DER or PKCS#12 (convert it with openssl), UTF-16 (save it as "    \
+    "UTF-8), or empty, cut off, indented or with changed line ends (copy the original file)"
 
 enum form { FORM_BARE, FORM_PKCS8, FORM_PKCS8_DES, FORM_OLD, FORM_NONE };
 
@@ -68,8 +71,7 @@ TEST(keys_are_read_or_told) {
         {"wrong", "x.key: the passphrase doesn't open it", FORM_OLD, ERROR_DENIED},
         {"", "x.key: the passphrase doesn't open it", FORM_PKCS8, ERROR_DENIED},
         {"", "x.key: the passphrase doesn't open it", FORM_OLD, ERROR_DENIED},
-        {NULL, "x.key: no private key in it: no line begins with -----BEGIN", FORM_NONE,
-         ERROR_INVALID},
+        {NULL, "x.key" NO_PEM, FORM_NONE, ERROR_INVALID},
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         EVP_PKEY *key = NULL;
@@ -154,10 +156,24 @@ static void write_lines(const char *path, const char *head, const char *before, 
     assert_int_equal(fclose(file), 0);
 }
 
-TEST(saved_in_any_way_it_is_read) {
+static void expect_refused(enum error_code wanted, const char *words) {
+    X509 *certificate = NULL;
+    EVP_PKEY *key = NULL;
+    STACK_OF(X509) *chain = NULL;
+    struct error errors[3];
+    enum error_code codes[] = {pem_read_certificate("x.pem", &certificate, &errors[0]),
+                               pem_read_key("x.pem", NULL, &key, &errors[1]),
+                               pem_read_chain("x.pem", &chain, &errors[2])};
+    for (size_t i = 0; i < ARRAY_LENGTH(codes); i++) {
+        assert_int_equal(codes[i], wanted);
+        assert_string_equal(errors[i].message, words);
+    }
+}
+
+TEST(what_openssl_reads_is_read) {
     static const struct {
         const char *what, *head, *before, *behind;
-        bool is_odd; /* OpenSSL alone wouldn't read it */
+        bool is_refused;
     } rows[] = {
         {"as OpenSSL writes it", "", "", "\n", false},
         {"a byte order mark", "\xef\xbb\xbf", "", "\n", false},
@@ -166,7 +182,11 @@ TEST(saved_in_any_way_it_is_read) {
         {"line ends that were converted twice", "", "", "\r\r\n", false},
         {"pasted from YAML", "key: |\n", "  ", "\n", true},
         {"an empty line behind each", "", "", "\n\n", true},
-        {"tabs, and blanks behind", "", "\t", "  \n", true},
+        {"blanks behind", "", "", "  \n", false},
+        {"carriage returns alone", "", "", "\r", true},
+        {"a block that is commented out", "# -----BEGIN X-----\n# -----END X-----\n", "", "\n",
+         false},
+        {"behind a good block", "-----BEGIN X-----\nAAAA\n-----END X-----\n", "\t", "\n", true},
         {"pasted from a web page", "", "\xc2\xa0\xc2\xa0", "\n", true},
         {"text in front", "Bag Attributes\n    friendlyName: caf\xc3\xa9\n\n", "", "\n", false},
         {"text in front that is no UTF-8", "friendlyName: caf\xe9\n\n", "", "\n", false},
@@ -186,12 +206,13 @@ TEST(saved_in_any_way_it_is_read) {
         EVP_PKEY *key = NULL;
         struct error error = {ERROR_OK, ""};
         write_lines("x.pem", rows[i].head, rows[i].before, rows[i].behind, text);
+        if (rows[i].is_refused) {
+            expect_refused(ERROR_INVALID, "x.pem" NO_PEM);
+            continue;
+        }
         if (pem_read_certificate("x.pem", &certificate, &error) != ERROR_OK ||
             pem_read_key("x.pem", passphrase, &key, &error) != ERROR_OK) {
             fail_msg("%s: %s", rows[i].what, error.message);
-        }
-        if ((pem_check_plain("x.pem", &error) != ERROR_OK) != rows[i].is_odd) {
-            fail_msg("%s: is it plain?", rows[i].what);
         }
         assert_int_equal(X509_cmp(certificate, holder.certificate), 0);
         assert_true(pem_belongs(certificate, key));
@@ -201,20 +222,6 @@ TEST(saved_in_any_way_it_is_read) {
     BIO_free(bio);
     forget_holder(&holder);
     assert_int_equal(unlink("x.pem"), 0);
-}
-
-static void expect_refused(enum error_code wanted, const char *words) {
-    X509 *certificate = NULL;
-    EVP_PKEY *key = NULL;
-    STACK_OF(X509) *chain = NULL;
-    struct error errors[3];
-    enum error_code codes[] = {pem_read_certificate("x.pem", &certificate, &errors[0]),
-                               pem_read_key("x.pem", NULL, &key, &errors[1]),
-                               pem_read_chain("x.pem", &chain, &errors[2])};
-    for (size_t i = 0; i < ARRAY_LENGTH(codes); i++) {
-        assert_int_equal(codes[i], wanted);
-        assert_string_equal(errors[i].message, words);
-    }
 }
 
 /* `write` is an i2d function; the file is x.pem. */
@@ -227,27 +234,23 @@ static void expect_refused(enum error_code wanted, const char *words) {
         OPENSSL_free(bytes);                                                                       \
     } while (false)
 
-TEST(what_is_no_pem_is_named) {
-    static const char utf16[] = "-\0-\0-\0-\0-\0B\0E\0G\0I\0N\0";
+TEST(what_is_no_pem_gets_the_likely_causes) {
+    /* As PowerShell's >> appends to a file. */
+    static const char utf16[] = "-----BEGIN X-----\nAAAA\n-----END X-----\n-\0-\0-\0-\0-\0B\0E\0";
+    static const char *const texts[] = {
+        "", "AAAA\n", "-----BEGIN CERTIFICATE-----\nAAAA\n",
+        "-----BEGIN CERTIFICATE----- AAAA -----END CERTIFICATE-----\n"};
     struct holder holder = make_holder("holder", NULL, true);
     WRITE_DER(i2d_X509, holder.certificate);
-    expect_refused(ERROR_INVALID, "x.pem is DER, not PEM: convert it with openssl x509 -inform der "
-                                  "-in FILE -out NEW");
+    expect_refused(ERROR_INVALID, "x.pem" NO_PEM);
     WRITE_DER(i2d_PrivateKey, holder.key);
-    expect_refused(ERROR_INVALID, "x.pem is DER, not PEM: convert it with openssl pkey -inform der "
-                                  "-in FILE -out NEW");
-    PKCS12 *both =
-        PKCS12_create("secret", "x", holder.key, holder.certificate, NULL, 0, 0, 0, 0, 0);
-    assert_non_null(both);
-    WRITE_DER(i2d_PKCS12, both);
-    PKCS12_free(both);
-    expect_refused(ERROR_INVALID,
-                   "x.pem is PKCS#12, not PEM: convert it with openssl pkcs12 -nodes "
-                   "-in FILE -out NEW");
+    expect_refused(ERROR_INVALID, "x.pem" NO_PEM);
     write_file("x.pem", utf16, sizeof utf16 - 1);
-    expect_refused(ERROR_INVALID,
-                   "x.pem is not PEM: UTF-16, as some Windows programs save it: save "
-                   "it as UTF-8");
+    expect_refused(ERROR_INVALID, "x.pem" NO_PEM);
+    for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
+        write_file("x.pem", texts[i], strlen(texts[i]));
+        expect_refused(ERROR_INVALID, "x.pem" NO_PEM);
+    }
     assert_int_equal(truncate("x.pem", PEM_FILE_MAX_BYTES + 1), 0);
     expect_refused(ERROR_LIMIT, "x.pem: 1048577 bytes, at most 1048576 are read");
     forget_holder(&holder);
@@ -255,26 +258,12 @@ TEST(what_is_no_pem_is_named) {
 }
 
 TEST(a_block_of_another_kind_is_named) {
-    static const struct {
-        const char *text, *words;
-    } rows[] = {
-        {"-----BEGIN X-----\nAAAA\n-----END X-----\n", "x.pem: no certificate in it, but \"X\""},
-        {"-----BEGIN CERTIFICATE----- AAAA -----END CERTIFICATE-----\n",
-         "x.pem: no whole certificate in it: each line of it must stand on its own, from "
-         "-----BEGIN "
-         "to -----END"},
-        {"-----BEGIN CERTIFICATE-----\nAAAA\n", "x.pem: no whole certificate in it: each line of "
-                                                "it must stand on its own, from -----BEGIN "
-                                                "to -----END"},
-        {"AAAA\n", "x.pem: no certificate in it: no line begins with -----BEGIN"},
-    };
-    for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        X509 *certificate = NULL;
-        struct error error;
-        write_file("x.pem", rows[i].text, strlen(rows[i].text));
-        assert_int_equal(pem_read_certificate("x.pem", &certificate, &error), ERROR_INVALID);
-        assert_string_equal(error.message, rows[i].words);
-    }
+    static const char text[] = "-----BEGIN X-----\nAAAA\n-----END X-----\n";
+    X509 *certificate = NULL;
+    struct error error;
+    write_file("x.pem", text, strlen(text));
+    assert_int_equal(pem_read_certificate("x.pem", &certificate, &error), ERROR_INVALID);
+    assert_string_equal(error.message, "x.pem: no certificate in it, but \"X\"");
     assert_int_equal(unlink("x.pem"), 0);
 }
 

@@ -35,7 +35,7 @@ static void lock_key(const char *stem, bool old_form) {
     (void)fclose(file);
 }
 
-/* Writes files one after the other, indented, with a byte order mark and Windows' line ends. */
+/* Writes files one after the other, with a byte order mark and Windows' line ends. */
 static void paste(const char *to, const char *const *from, size_t count) {
     char line[256];
     FILE *out = fopen(to, "w");
@@ -45,7 +45,7 @@ static void paste(const char *to, const char *const *from, size_t count) {
         FILE *in = fopen(from[i], "r");
         assert_non_null(in);
         while (fgets(line, sizeof line, in) != NULL) {
-            (void)fprintf(out, "  %.*s\r\n", (int)strcspn(line, "\n"), line);
+            (void)fprintf(out, "%.*s\r\n", (int)strcspn(line, "\n"), line);
         }
         (void)fclose(in);
     }

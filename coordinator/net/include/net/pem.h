@@ -1,7 +1,6 @@
-/* Reads all PEM files: the node's own, and those that a spec names. A file is accepted as
- * editors, mail and YAML leave it: with a byte order mark, Windows line ends, indentation, or
- * text around the blocks. If a file isn't PEM, the error names its format and the command that
- * converts it.
+/* Reads all PEM files: the node's own, and those that a spec names. OpenSSL accepts a byte order
+ * mark, Windows line ends, and text around the blocks. For a file that it can't read, the error
+ * names the likely causes.
  *
  * By default, OpenSSL asks on the terminal or standard input for the passphrase of an encrypted
  * key, and waits indefinitely. pem_never_ask prevents that. */
@@ -23,9 +22,9 @@
  * Call this at the start of main(). */
 void pem_never_ask(void);
 
-/* The file's blocks, in memory, for OpenSSL's PEM_read_bio. ERROR_NOT_FOUND, ERROR_IO,
- * ERROR_NO_MEMORY; ERROR_LIMIT: it is too large, and was not read; ERROR_INVALID: it is something
- * else than PEM. A text without a block is an empty BIO. */
+/* The file, in memory, for OpenSSL's PEM_read_bio. ERROR_NOT_FOUND, ERROR_IO, ERROR_NO_MEMORY;
+ * ERROR_LIMIT: it is too large, and was not read; ERROR_INVALID: it has no block, or one that
+ * OpenSSL can't read or would skip. */
 enum error_code pem_open(const char *path, BIO **ret_bio, struct error *error);
 /* Call this after a PEM_read_bio function has failed. Returns ERROR_OK only if it failed because
  * the file has no more objects. Otherwise a damaged object, such as a revocation list, would be
@@ -35,11 +34,6 @@ enum error_code pem_check_end(const char *path, struct error *error);
 /* Empties OpenSSL's queue of errors, and returns whether one of them was a lack of memory. A failed
  * allocation also causes other errors, which would blame a good file. */
 bool pem_lacked_memory(void);
-
-/* Checks that a library which opens the path itself finds as many blocks as pem_open does.
- * Returns the errors of pem_open, or ERROR_INVALID if the blocks are readable only after
- * pem_open's cleaning. */
-enum error_code pem_check_plain(const char *path, struct error *error);
 
 /* The first certificate of the file. As pem_open, and ERROR_DENIED: it is encrypted;
  * ERROR_INVALID: there is none. */
