@@ -124,6 +124,11 @@ def test_a_client_key_must_be_usable_without_a_passphrase(path):
     assert "line 3: certificate and key must be" in refusal(path, text)
 
 
+def test_an_invisible_character_in_a_login_is_named(path):
+    path.with_name("my login").write_bytes(f"noctua:{SECRET}\u200b\n".encode())
+    assert "the file of login has an invisible character" in refusal(path, CLEAN)
+
+
 def test_a_file_of_the_wrong_shape_is_refused(path):
     assert "line 1: write a section's name" in refusal(path, f"login = {SECRET}\n{MEMBERS}")
     assert "line 4: another member has this name" in refusal(path, MEMBERS.replace("b1", "a1"))

@@ -227,7 +227,7 @@ def test_the_shipped_files_are_valid(tmp_path, folder):
 
 def test_quotes_and_comments_are_read_as_meant(tmp_path):
     with redis_servers.running(tmp_path, both=WITH_PASSWORD + "user a#b on >p#ss +@all\n") as pair:
-        (tmp_path / "my # file").write_bytes(b"\xef\xbb\xbfp#ss\r\n")
+        (tmp_path / "my # file").write_bytes(b"\xef\xbb\xbfp#ss \r\n \r\n")
         pair.file.write_text(f"""\ufeff; a comment\r
             [settings] # a comment
             user=a#b\t; it's a comment
@@ -258,6 +258,7 @@ WRONG_FILES = {
     "[settings]\npassword = two-lines\n": "must have one line",
     "[settings]\npassword = empty\n": "must have one line",
     "[settings]\npassword = utf-16\n": "isn't UTF-8",
+    "[settings]\npassword = pasted\n": "has an invisible character",
     "[settings]\nuser = noctua SECRET\n": "line 2: user is the name",
     f"[settings]\nuser = SECRET\n{SERVERS}": "no effect without `password`",
     "[settings]\ntls = SECRET\n": "line 2: tls is yes or no",
@@ -272,7 +273,8 @@ WRONG_FILES = {
 def test_a_wrong_file_is_explained_without_its_words(tmp_path):
     for name in ("tls", "other"):
         make_certificate(tmp_path, name)
-    for name, data in {"two-lines": b"SECRET\nSECRET\n", "empty": b"", "utf-16": "SECRET".encode("utf-16")}.items():
+    for name, data in {"two-lines": b"SECRET\nSECRET\n", "empty": b"", "utf-16": "SECRET".encode("utf-16"),
+                       "pasted": "SECRET\u200b\n".encode()}.items():
         (tmp_path / name).write_bytes(data)
     file = tmp_path / "redis.conf"
     for text, words in WRONG_FILES.items():
