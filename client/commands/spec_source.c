@@ -14,7 +14,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#include "base/saved_text.h"
+#include "base/file.h"
 #include "base/text.h"
 #include "config/spec.h"
 #include "config/tree.h"
@@ -23,6 +23,8 @@
 
 #define INDENT_DEFAULT 2
 #define SPEC_FILE_MAX 128 /* in a directory */
+/* A file can be larger than its text: in UTF-16, a Windows line end takes four bytes. */
+#define SAVED_BYTES_MAX (4 * SPEC_TEXT_MAX)
 
 /* Where a line of the joined text came from. */
 struct source_line {
@@ -45,7 +47,7 @@ struct part {
     bool is_main;
 };
 
-static int read_into(const char *path, struct buffer *ret) {
+static int read_bytes(const char *path, struct buffer *ret) {
     FILE *file = text_equal(path, "-") ? stdin : fopen(path, "re");
     char chunk[8192];
     size_t got;
@@ -62,23 +64,27 @@ static int read_into(const char *path, struct buffer *ret) {
         (void)fclose(file);
     }
     /* NOLINTNEXTLINE(clang-analyzer-unix.Stream): fopen() never returns stdin */
-    if (broken) {
-        return complain_with(EXIT_USAGE, "%s: %s", path, strerror(reason));
+    return broken ? complain_with(EXIT_USAGE, "%s: %s", path, strerror(reason)) : EXIT_DONE;
+}
+
+/* Reads the file's text in the form that the group stores: UTF-8 with Unix line ends. */
+static int read_into(const char *path, struct buffer *ret) {
+    struct spec_findings findings;
+    struct buffer saved;
+    findings_init(&findings, path);
+    buffer_init(&saved, SAVED_BYTES_MAX);
+    int status = read_bytes(path, &saved);
+    if (status == EXIT_DONE && !saved.failed &&
+        yaml_decode(saved.data, saved.size_bytes, ret, &findings) != ERROR_OK) {
+        spec_print_findings(&findings);
+        status = EXIT_USAGE;
     }
-    if (ret->failed) {
-        return complain_with(EXIT_USAGE, "%s: larger than %d bytes, as a spec may be", path,
-                             SPEC_TEXT_MAX);
+    if (status == EXIT_DONE && (saved.failed || ret->size_bytes > SPEC_TEXT_MAX)) {
+        status = complain_with(EXIT_USAGE, "%s: larger than %d bytes, as a spec may be", path,
+                               SPEC_TEXT_MAX);
     }
-    struct text_flaw flaw;
-    if (!saved_text_clean(ret->data, &ret->size_bytes, &flaw)) {
-        (void)fprintf(stderr, "%s:%" PRIu32 ":%" PRIu32 ": error: %s\n", path, flaw.line,
-                      flaw.column, flaw.words);
-        return EXIT_USAGE;
-    }
-    if (ret->data != NULL) {
-        ret->data[ret->size_bytes] = '\0'; /* it may be shorter now */
-    }
-    return EXIT_DONE;
+    buffer_finish(&saved);
+    return status;
 }
 
 void spec_print_findings(const struct spec_findings *findings) {
@@ -153,7 +159,7 @@ static bool is_marker(const char *line, size_t length) {
 /* Lines `first` to `last` (both included; UINT32_MAX: to the end). */
 static void add_lines(struct spec_source *source, const struct part *part, uint32_t file,
                       uint32_t first, uint32_t last, int32_t shift) {
-    const char *at = part->text.data == NULL ? "" : part->text.data;
+    const char *at = part->text.data;
     for (uint32_t line = 1; *at != '\0' && line <= last; line++) {
         size_t length = strcspn(at, "\n");
         if (line >= first && (line <= part->tree.root->line || !is_marker(at, length))) {
@@ -223,15 +229,13 @@ static bool has_lines(const struct part *part) {
 
 static int read_part(const char *name, struct part *part) {
     struct spec_findings findings;
-    buffer_init(&part->text, SPEC_TEXT_MAX);
     int status = read_into(name, &part->text);
     if (status != EXIT_DONE) {
         return status;
     }
     findings_init(&findings, name);
-    const char *text = part->text.data == NULL ? "" : part->text.data;
-    if (yaml_tree_read(text, part->text.size_bytes, SPEC_TEXT_MAX, &part->tree, &findings) !=
-            ERROR_OK ||
+    if (yaml_tree_read(part->text.data, part->text.size_bytes, SPEC_TEXT_MAX, &part->tree,
+                       &findings) != ERROR_OK ||
         findings.error_count > 0) {
         spec_print_findings(&findings);
         return EXIT_USAGE;
@@ -343,7 +347,6 @@ static int find_main(const struct spec_source *source, const struct part *parts,
 /* --- which entries of a directory belong to the spec --- */
 
 #define FOLDER_DEPTH_MAX 3
-#define LOOKED_AT_BYTES 4096
 
 static bool ends_in(const char *name, const char *ending) {
     const char *dot = strrchr(name, '.');
@@ -363,14 +366,18 @@ static int is_shown(const struct dirent *entry) {
 }
 
 static bool has_services(const char *path) {
-    char text[LOOKED_AT_BYTES + 2] = "\n";
-    FILE *file = fopen(path, "re");
-    if (file == NULL) {
-        return false;
-    }
-    text[1 + fread(text + 1, 1, LOOKED_AT_BYTES, file)] = '\0';
-    (void)fclose(file);
-    return strstr(text, "\nservices:") != NULL || text_starts_with(text, "\n\xef\xbb\xbfservices:");
+    struct spec_findings findings;
+    struct buffer text = {0};
+    char *bytes = NULL;
+    size_t size_bytes = 0;
+    findings_init(&findings, path);
+    bool has =
+        file_read(path, SPEC_TEXT_MAX, &bytes, &size_bytes, NULL) == ERROR_OK &&
+        yaml_decode(bytes, size_bytes, &text, &findings) == ERROR_OK &&
+        (text_starts_with(text.data, "services:") || strstr(text.data, "\nservices:") != NULL);
+    file_forget(bytes, size_bytes);
+    buffer_finish(&text);
+    return has;
 }
 
 /* Whether the file's name ("api.yaml.txt") or its text suggests a spec. The text of a Markdown file

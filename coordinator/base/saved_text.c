@@ -1,8 +1,6 @@
-/* Cleans up text files as editors save them, and names the characters that look like others. See
- * base/saved_text.h. */
+/* Reads UTF-8 text, and names the characters that look like others. See base/saved_text.h. */
 #include "base/saved_text.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -102,6 +100,16 @@ const char *text_lookalike(const char *text, size_t size_bytes, enum lookalike *
     return NULL;
 }
 
+const char *text_lookalike_cure(enum lookalike kind) {
+    static const char *const cures[] = {
+        [LOOKALIKE_BLANK] = "type a plain blank",
+        [LOOKALIKE_HIDDEN] = "it can't be seen; delete it",
+        [LOOKALIKE_QUOTE] = "type \" or '",
+        [LOOKALIKE_SIGN] = "type the one on the keyboard",
+    };
+    return cures[kind];
+}
+
 size_t text_blank_length(const char *text, size_t size_bytes) {
     enum lookalike kind;
     if (size_bytes > 0 && (text[0] == ' ' || text[0] == '\t')) {
@@ -112,67 +120,26 @@ size_t text_blank_length(const char *text, size_t size_bytes) {
     return blank ? text_utf8_length(text, size_bytes) : 0;
 }
 
-/* Recognizes from its first bytes a file that isn't plain text. Returns advice for the user, or
- * NULL if the format isn't one of these. */
-static const char *name_format(const char *text, size_t size_bytes) {
-    static const struct {
-        const char *begin, *words;
-    } formats[] = {
-        {"{\\rtf", "RTF, as TextEdit and WordPad save it: save it as plain text"},
-        {"PK\x03\x04", "an Office document or a ZIP archive: save it as plain text"},
-        {"%PDF-", "a PDF: save it as plain text"},
-        {"\x1f\x8b", "compressed: unpack it with gunzip"},
-    };
-    for (size_t i = 0; i < ARRAY_LENGTH(formats); i++) {
-        size_t length = strlen(formats[i].begin);
-        if (length <= size_bytes && memcmp(text, formats[i].begin, length) == 0) {
-            return formats[i].words;
-        }
-    }
-    return NULL;
-}
-
-/* Whether the text begins with a UTF-16 byte order mark, or with an ASCII character in UTF-16.
- * One of such a character's two bytes is NUL, which plain text never contains. */
-static bool is_utf16(const char *text, size_t size_bytes) {
-    return size_bytes >= 2 &&
-           (memcmp(text, "\xff\xfe", 2) == 0 || memcmp(text, "\xfe\xff", 2) == 0 ||
-            (text[0] == '\0') != (text[1] == '\0'));
-}
-
-static void describe(struct text_flaw *flaw, unsigned char byte) {
-    if (byte == '\r') {
-        (void)snprintf(flaw->words, sizeof flaw->words,
-                       "a carriage return without a newline: save the file with Unix line ends");
-    } else if (byte < 0x20 || byte == 0x7f || byte == 0xc2) { /* 0xc2 begins U+0080 to U+009F */
-        (void)snprintf(flaw->words, sizeof flaw->words, "a control character (0x%02x): take it out",
-                       byte);
-    } else {
-        (void)snprintf(flaw->words, sizeof flaw->words,
-                       "not UTF-8 (byte 0x%02x): save the file as UTF-8", byte);
-    }
+static const char *describe_flaw(unsigned char byte) {
+    bool is_control = byte < 0x80 || byte == 0xc2; /* 0xc2 begins U+0080 to U+009F */
+    return is_control ? "a control character: delete it, or save the file as plain text in UTF-8"
+                      : "not UTF-8: save the file as plain text in UTF-8";
 }
 
 bool saved_text_clean(char *text, size_t *size_bytes, struct text_flaw *ret_flaw) {
     size_t size = *size_bytes;
     size_t mark = strlen(BYTE_ORDER_MARK);
     struct text_flaw flaw = {.line = 1, .column = 1};
-    const char *format = is_utf16(text, size)
-                             ? "UTF-16, as some Windows programs save it: save it as UTF-8"
-                             : name_format(text, size);
-    if (format != NULL) {
-        (void)TEXT_COPY(flaw.words, format);
-        *ret_flaw = flaw;
-        return false;
-    }
     size_t from = size >= mark && memcmp(text, BYTE_ORDER_MARK, mark) == 0 ? mark : 0;
     char *to = text;
     while (from < size) {
-        bool line_end = text[from] == '\r' && from + 1 < size && text[from + 1] == '\n';
-        from += line_end;
+        if (text[from] == '\r') {
+            from += from + 1 < size && text[from + 1] == '\n';
+            text[from] = '\n';
+        }
         size_t length = text_utf8_length(text + from, size - from);
         if (length == 0) {
-            describe(&flaw, (unsigned char)text[from]);
+            flaw.words = describe_flaw((unsigned char)text[from]);
             *ret_flaw = flaw;
             return false;
         }

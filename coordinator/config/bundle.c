@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "base/allocate.h"
-#include "base/saved_text.h"
 #include "config/secret.h"
 #include "value/table.h"
 
@@ -62,15 +61,9 @@ void bundle_write(const struct bundle *bundle, struct buffer *out) {
 /* --- parsing --- */
 
 /* Checks that the text looks like a complete bundle (the file that `noctuactl init` writes for each
- * node). First normalises the text in place with saved_text_clean, and removes trailing white
- * space. An empty file, a file of another kind and a truncated bundle each get their own error
- * message. */
+ * node). First removes trailing white space, in place. An empty file, a file of another kind and a
+ * truncated bundle each get their own error message. */
 static enum error_code check_frame(char *text, size_t *size_bytes, struct error *error) {
-    struct text_flaw flaw;
-    if (!saved_text_clean(text, size_bytes, &flaw)) {
-        return error_set(error, ERROR_INVALID, "is not a bundle: line %" PRIu32 ": %s", flaw.line,
-                         flaw.words);
-    }
     while (*size_bytes > 0 && strchr(" \t\n", text[*size_bytes - 1]) != NULL) {
         (*size_bytes)--;
     }
@@ -185,15 +178,19 @@ static enum error_code read_tree(const struct yaml_node *root, struct bundle *re
     return ERROR_OK;
 }
 
-enum error_code bundle_parse(char *text, size_t size_bytes, struct yaml_tree *ret_tree,
+enum error_code bundle_parse(const char *bytes, size_t size_bytes, struct yaml_tree *ret_tree,
                              struct bundle *ret, struct node_config *ret_config,
                              struct error *error) {
     struct spec_findings *findings = allocate_zeroed(sizeof *findings);
     *ret_tree = (struct yaml_tree){NULL, NULL};
     findings_init(findings, "");
-    enum error_code code = check_frame(text, &size_bytes, error);
+    struct buffer text = {0};
+    enum error_code code = yaml_decode(bytes, size_bytes, &text, findings);
+    code = code == ERROR_OK ? check_frame(text.data, &text.size_bytes, error)
+                            : error_set(error, code, "is not a bundle: line %" PRIu32 ": %.200s",
+                                        findings->items[0].line, findings->items[0].message);
     if (code == ERROR_OK) {
-        code = yaml_tree_read(text, size_bytes, BUNDLE_TEXT_MAX, ret_tree, findings);
+        code = yaml_tree_read(text.data, text.size_bytes, BUNDLE_TEXT_MAX, ret_tree, findings);
         code = code != ERROR_OK || findings->error_count > 0
                    ? tell_of_finding(findings, 0, error)
                    : read_tree(ret_tree->root, ret, ret_config, findings, error);
@@ -201,6 +198,7 @@ enum error_code bundle_parse(char *text, size_t size_bytes, struct yaml_tree *re
     if (code != ERROR_OK) {
         (void)text_make_line(error->message);
     }
+    buffer_forget(&text);
     free(findings);
     return code;
 }

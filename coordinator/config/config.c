@@ -409,7 +409,7 @@ void config_print_reference(struct buffer *out) {
     buffer_append_text(
         out, "\nDurations are whole numbers with a unit: ms, s, m, h, d. Unknown keys are errors. "
              "Never write a secret here: name it as `file:NAME` (a file in `secrets`) or "
-             "`env:NAME`. A secret is one line; blanks around it are ignored.\n");
+             "`env:NAME`. A secret is one line of UTF-8; blanks around it are ignored.\n");
 }
 
 void config_print_manual(struct buffer *out) {

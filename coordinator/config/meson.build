@@ -37,6 +37,7 @@ config_dep = declare_dependency(
     'spec/sources.c',
     'spec/spec.c',
     'time_zone.c',
+    'tree/decode.c',
     'tree/syntax.c',
     'tree/tree.c',
     'value/document.c',

@@ -57,6 +57,19 @@ static const char *trim(const char *text, size_t *length) {
     return text + begin;
 }
 
+/* Returns the description of the text's first invisible character, or NULL. Web pages put such
+ * characters into long words, and the other side would only say that the secret is wrong. */
+static const char *find_hidden(const char *text, size_t length) {
+    for (size_t at = 0; at < length; at++) {
+        enum lookalike kind;
+        const char *what = text_lookalike(text + at, length - at, &kind);
+        if (what != NULL && kind == LOOKALIKE_HIDDEN) {
+            return what;
+        }
+    }
+    return NULL;
+}
+
 /* Copies the text without the blanks around it. `name` is the file or the variable. */
 static enum error_code take_text(const char *name, const char *text, size_t length, bool is_line,
                                  char *to, size_t to_size, struct error *error) {
@@ -66,6 +79,11 @@ static enum error_code take_text(const char *name, const char *text, size_t leng
     }
     if (is_line && memchr(text, '\n', length) != NULL) {
         return error_set(error, ERROR_INVALID, "%s has several lines: a secret is one line", name);
+    }
+    const char *hidden = is_line ? find_hidden(text, length) : NULL;
+    if (hidden != NULL) {
+        return error_set(error, ERROR_INVALID, "%s has %s: %s", name, hidden,
+                         text_lookalike_cure(LOOKALIKE_HIDDEN));
     }
     if (length >= to_size) {
         return error_set(error, ERROR_LIMIT, "%s is too long: %zu bytes, at most %zu", name, length,

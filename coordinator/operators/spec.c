@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "base/advice.h"
+#include "base/saved_text.h"
 #include "base/text.h"
 #include "config/control.h"
 #include "config/spec.h"
@@ -120,13 +121,19 @@ static bool is_readable_by_all(const struct facts *facts, const struct spec *spe
  * that spec. Returns false if the text is refused; `answer` then says why. */
 static bool parse(struct operator_request *request, const struct facts *facts,
                   struct spec_findings *findings, struct command_spec *ret, struct answer *answer) {
-    const Noctua__SpecApplyRequest *apply = request->message->spec_apply;
+    Noctua__SpecApplyRequest *apply = request->message->spec_apply;
     const char *file = apply->file_name[0] == '\0' ? "spec" : apply->file_name;
-    const char *text = (const char *)apply->text.data; /* lives as long as the request */
+    char *text = (char *)apply->text.data; /* lives as long as the request */
     enum error_code code = apply->text.len > SPEC_TEXT_MAX ? ERROR_LIMIT : ERROR_NO_MEMORY;
     request->spec = calloc(1, sizeof *request->spec);
     if (code != ERROR_LIMIT && request->spec != NULL) {
         code = spec_parse(text, apply->text.len, file, request->spec, findings);
+    }
+    /* The parser reads UTF-16 too, but the stored text is UTF-8 with Unix line ends. */
+    struct text_flaw flaw;
+    if (code == ERROR_OK && !saved_text_clean(text, &apply->text.len, &flaw)) {
+        findings_add(findings, FINDING_ERROR, flaw.line, flaw.column, "%s", flaw.words);
+        code = ERROR_INVALID;
     }
     if (code == ERROR_LIMIT) {
         answer->exit_code = EXIT_CODE_USAGE;

@@ -92,23 +92,18 @@ static char *trim(char *text) {
     return text;
 }
 
-/* Replaces characters such as a no-break space with plain spaces, because Python treats them as
- * white space too. */
-static void make_blanks_plain(char *line) {
-    char *to = line;
-    enum lookalike kind;
-    for (const char *from = line; *from != '\0';) {
-        size_t left = strlen(from), length = text_utf8_length(from, left);
-        length = length == 0 ? 1 : length;
-        if (text_lookalike(from, left, &kind) != NULL && kind == LOOKALIKE_BLANK) {
-            *to++ = ' ';
-        } else {
-            memmove(to, from, length);
-            to += length;
+/* Refuses a line with a no-break space or an invisible character. Either would become a part of a
+ * key or a section's name, and so hide the setting or the section. */
+static enum error_code check_blanks(const struct reader *r, const char *line) {
+    for (const char *at = line; *at != '\0'; at++) {
+        enum lookalike kind;
+        const char *what = text_lookalike(at, strnlen(at, 4), &kind);
+        if (what != NULL && (kind == LOOKALIKE_BLANK || kind == LOOKALIKE_HIDDEN)) {
+            return error_set(r->error, ERROR_INVALID, "%s:%u: %s: %s", r->file_name, r->line, what,
+                             text_lookalike_cure(kind));
         }
-        from += length;
     }
-    *to = '\0';
+    return ERROR_OK;
 }
 
 /* --- sections ------------------------------------------------------------------------------- */
@@ -290,11 +285,13 @@ static bool goes_on(const struct reader *r, const char *line, size_t indent) {
 }
 
 static enum error_code read_line(struct reader *r, char *line) {
-    make_blanks_plain(line);
     size_t indent = strspn(line, " \t");
     line = trim(line);
     if (line[0] == '\0' || line[0] == '#' || line[0] == ';') {
         return ERROR_OK;
+    }
+    if (check_blanks(r, line) != ERROR_OK) {
+        return ERROR_INVALID;
     }
     if (goes_on(r, line, indent)) {
         return continue_setting(r, line);

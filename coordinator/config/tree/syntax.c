@@ -27,13 +27,8 @@ static const char *lookalike_at(const struct yaml_place *place, enum lookalike *
 
 static void tell(struct spec_findings *findings, enum finding_severity severity,
                  const struct yaml_place *place, const char *words, enum lookalike kind) {
-    static const char *const cures[] = {
-        [LOOKALIKE_BLANK] = "type a plain blank",
-        [LOOKALIKE_HIDDEN] = "it can't be seen; delete it",
-        [LOOKALIKE_QUOTE] = "type \" or '",
-        [LOOKALIKE_SIGN] = "type the one on the keyboard",
-    };
-    findings_add(findings, severity, place->line, place->column, "%s: %s", words, cures[kind]);
+    findings_add(findings, severity, place->line, place->column, "%s: %s", words,
+                 text_lookalike_cure(kind));
 }
 
 /* Unusual blanks and invisible characters always mislead. Curly quotes and long dashes are normal
@@ -118,6 +113,10 @@ static const struct {
      "a name or value that begins with * or & needs quotes", true},
     {"did not find expected node content",
      "a bracket or brace isn't closed, or a value that begins with one needs quotes", true},
+    {"did not find expected ',' or '}'",
+     "a comma or closing brace is missing; or a word processor saved the file: save it as plain "
+     "text",
+     false},
     {"found character that cannot start any token",
      "a name or value that begins with @ or % needs quotes", false},
     {"did not find expected comment or line break", "a value that begins with > or | needs quotes",

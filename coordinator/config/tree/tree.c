@@ -8,8 +8,6 @@
 #include <yaml.h>
 
 #include "base/arena.h"
-#include "base/file.h"
-#include "base/saved_text.h"
 #include "base/text.h"
 #include "syntax.h"
 
@@ -294,22 +292,12 @@ enum error_code yaml_tree_read(const char *text, size_t size_bytes, size_t limit
                      limit_bytes);
         return ERROR_INVALID;
     }
-    char *clean = malloc(size_bytes + 1);
-    if (clean == NULL) {
-        return findings_add_no_memory(findings);
+    struct buffer clean = {0};
+    enum error_code code = yaml_decode(text, size_bytes, &clean, findings);
+    if (code == ERROR_OK) {
+        code = read_clean(clean.data, clean.size_bytes, ret, findings);
     }
-    if (size_bytes > 0) { /* an empty protobuf field has NULL for its text */
-        memcpy(clean, text, size_bytes);
-    }
-    struct text_flaw flaw;
-    enum error_code code = ERROR_INVALID;
-    size_t clean_bytes = size_bytes;
-    if (saved_text_clean(clean, &clean_bytes, &flaw)) {
-        code = read_clean(clean, clean_bytes, ret, findings);
-    } else {
-        findings_add(findings, FINDING_ERROR, flaw.line, flaw.column, "%s", flaw.words);
-    }
-    file_forget(clean, size_bytes); /* a kubeconfig holds secrets */
+    buffer_forget(&clean); /* a kubeconfig holds secrets */
     return code;
 }
 

@@ -17,7 +17,8 @@
  * reads. The secret never appears in a command's arguments, where other users could see it. */
 static const char convert_key[] =
     "    # nsupdate reads a key only in the form that tsig-keygen prints.\n"
-    "    tr -d '\\000' <\"$file\" | LC_ALL=C tr -c 'A-Za-z0-9+/=._*#:\\n-' ' ' | awk '\n"
+    "    tr -d '\\000' <\"$file\" | tr '\\r' '\\n' |\n"
+    "    LC_ALL=C tr -c 'A-Za-z0-9+/=._*#:\\n-' ' ' | awk '\n"
     "      { sub(/^ *key: *(-|$)/, \"\"); gsub(/:/, \" \") }\n"
     "      NR == 1 && /^ *# hmac-[^ ]+ +[^ ]+ +[^ ]+ *$/ { sub(/#/, \"\") }\n"
     "      { for (i = 1; i <= NF; i++) {\n"

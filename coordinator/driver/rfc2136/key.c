@@ -28,17 +28,8 @@ struct parts {
     struct word name, algorithm, secret;
 };
 
-/* Returns the length in bytes of the whitespace, quote or punctuation character at the start of
- * `text`, or 0 if there is none. */
-static size_t separator_length(const char *text) {
-    size_t available = strnlen(text, 4);
-    enum lookalike kind;
-    if (available == 0 || strchr("\n{};:\"'", text[0]) != NULL) {
-        return available > 0;
-    }
-    return text_lookalike(text, available, &kind) != NULL && kind == LOOKALIKE_QUOTE
-               ? text_utf8_length(text, available)
-               : text_blank_length(text, available);
+static bool is_separator(char sign) {
+    return sign != '\0' && strchr(" \t\n{};:\"'", sign) != NULL;
 }
 
 /* Returns the length of the key file's comment at the start of `text`, or 0 if there is none. The
@@ -54,11 +45,11 @@ static size_t comment_length(const char *text, bool is_secret) {
 
 static struct word next_word(const char **at, bool is_secret) {
     size_t skipped;
-    while ((skipped = separator_length(*at) + comment_length(*at, is_secret)) > 0) {
+    while ((skipped = is_separator(**at) ? 1 : comment_length(*at, is_secret)) > 0) {
         *at += skipped;
     }
     const char *begin = *at;
-    while (**at != '\0' && separator_length(*at) == 0) {
+    while (**at != '\0' && !is_separator(**at)) {
         (*at)++;
     }
     return (struct word){begin, (size_t)(*at - begin)};
@@ -180,6 +171,23 @@ static enum error_code take_parts(const struct parts *parts, struct rfc2136_key 
     return ERROR_OK;
 }
 
+/* For a text that was refused: if a character outside its comments only looks like a blank, a quote
+ * or a sign, replaces the error with one that names this character. */
+static void blame_lookalike(const char *text, struct error *error) {
+    const char *at = text;
+    for (struct word word; (word = next_word(&at, false)).length > 0;) {
+        for (size_t i = 0; i < word.length; i++) {
+            enum lookalike kind;
+            const char *what = text_lookalike(word.text + i, word.length - i, &kind);
+            if (what != NULL) {
+                (void)error_set(error, ERROR_INVALID, "line %u has %s: %s", line_of(text, word),
+                                what, text_lookalike_cure(kind));
+                return;
+            }
+        }
+    }
+}
+
 enum error_code rfc2136_key_parse(const char *text, struct rfc2136_key *ret, struct error *error) {
     struct parts parts = {.name.length = 0};
     struct rfc2136_key key = {.name = ""};
@@ -187,6 +195,8 @@ enum error_code rfc2136_key_parse(const char *text, struct rfc2136_key *ret, str
     code = code == ERROR_OK ? take_parts(&parts, &key, error) : code;
     if (code == ERROR_OK) {
         *ret = key;
+    } else {
+        blame_lookalike(text, error);
     }
     explicit_bzero(&key, sizeof key);
     return code;

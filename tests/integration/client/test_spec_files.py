@@ -102,6 +102,27 @@ def test_files_as_tools_write_them(tmp_path, form):
         assert same.returncode == 0, (name, same)
 
 
+@pytest.mark.parametrize("save", [
+    lambda text: text.replace("\n", "\r\n").encode("utf-16"), lambda text: text.replace("\n", "\r").encode(),
+], ids=["utf-16", "cr"])
+def test_any_encoding_and_line_end_that_yaml_allows(tmp_path, save):
+    def validate(data):
+        done = subprocess.run([noctua.NOCTUACTL, "spec", "validate", "-"], input=data, capture_output=True, timeout=30)
+        return done.returncode, done.stdout, done.stderr
+
+    good, wrong = (MAIN + "services:\n" + service("web", confirm=confirm) for confirm in ("30s", "sööner"))
+    large = good + "# a comment\n" * 20000  # only its text fits the limit
+    for text, status in [(good, 0), (wrong, 2), (large, 0)]:
+        clean = validate(text.encode())
+        assert clean[0] == status and validate(save(text)) == clean
+    split = write(tmp_path / "split")
+    for name, text in {"main.yaml": MAIN, "web.yaml": good[len(MAIN):], "api.txt": good[len(MAIN):]}.items():
+        (split / name).write_bytes(save(text))
+    (tmp_path / "whole.yaml").write_text(good)
+    same = ctl("spec", "diff", split, "--against", tmp_path / "whole.yaml")
+    assert same.returncode == 0 and same.stdout == "" and "api.txt: warning: left out" in same.stderr, same
+
+
 def test_what_is_left_out_is_named(tmp_path):
     split = write(tmp_path / "split", main=MAIN, web="services:\n" + service("web"))
     named = ["api.yaml.txt", "api.json", "api.ymal", "more/deeper/search.yml"]

@@ -17,7 +17,6 @@ MISTAKES = {
     "tag": ("mode: auto", "mode: !!str auto", "tags"),
     "two documents": ("version: 1", "version: 1\n---\nversion: 1", "second document"),
     "not UTF-8": ("owner: platform", "owner: pl\udcfftform", "UTF-8"),
-    "carriage return": ("version: 1\n", "version: 1\r", "carriage return"),
     "unknown region": ("home: us-east-1", "home: us-east-2", "there is no region 'us-east-2'"),
     "home is a witness": ("home: us-east-1", "home: eu-west-1", "witness"),
     "target is home": ("targets: [us-west-2]", "targets: [us-east-1]", "is the home"),
@@ -86,6 +85,17 @@ def test_mistake(group, name):
     offline = group.ctl("spec", "validate", path, check=False)
     assert offline.returncode == 2, offline
     assert words in offline.stderr + offline.stdout
+
+
+@pytest.mark.parametrize("encoding, line_end", [("utf-16-le", "\r\n"), ("utf-16-be", "\n"), ("utf-8", "\r")])
+def test_the_stored_text_is_utf8_with_unix_line_ends(group, encoding, line_end):
+    """Every node parses the stored text, and one of 0.7.0 refuses any other form."""
+    text = f"# {encoding} für \U0001f989\n" + group.spec_text()
+    path = group.directory / "spec.yaml"
+    path.write_bytes(("\ufeff" + text.replace("\n", line_end)).encode(encoding))
+    group.ctl("spec", "apply", path)
+    assert group.ask("spec", "get")["text"] == text
+    assert group.ctl("spec", "diff", path).stdout == ""
 
 
 def test_many_mistakes_are_all_told(group):

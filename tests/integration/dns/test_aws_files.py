@@ -31,7 +31,7 @@ FORMS = {
     "many blanks": ("default", "[default]\naws_access_key_id\t =  A \t\n\n\n  \nregion = x", ""),
     "windows line ends": ("default", f"[default]\n{KEYS}".replace("\n", "\r\n"), ""),
     "comments": ("default", f"# a\n;b\n[default] # c\n  # d\n{KEYS}  ; e\nregion = x\n", ""),
-    "no-break spaces": ("default", "[default]\nregion\u00a0=\u00a0eu-west-1\u00a0\n", ""),
+    "carriage returns": ("default", f"[default]\n{KEYS}".replace("\n", "\r"), ""),
     "quoted profile": ("a b", "", '[profile "a b"]\nregion = x\n[profile a b]\nregion = y\n'),
     "other quotes": ("a b", "", "[profile 'a b']\nregion = x\n"),
     "escaped blank": ("a b", "", "[profile a\\ b]\nregion = x\n"),

@@ -179,7 +179,7 @@ def test_the_life_of_an_own_zone_without_aws(tmp_path, world, receiver):
         comments = f"# {Key()}\n/* a key\n * of ours */ // key old\n"
         for key in [str(Key()), of_keymgr, *of_keymgr.split("\n", 1), f"\ufeff{first.key}\r\n",
                     str(first.key).replace("hmac-sha256", "HMAC-SHA256"),
-                    comments + first.key.for_bind().replace('"', "\u201d")]:
+                    comments + first.key.for_bind(), (comments + first.key.for_bind()).replace("\n", "\r")]:
             works = first.key.secret in key
             (secrets / "noctua.key").write_text(key)
             first.edit("delete api A", "add api 10 A 192.0.2.1")

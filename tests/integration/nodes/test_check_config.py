@@ -49,6 +49,8 @@ SLIPS = [
     (both(BY_ITSELF, shell("rm -r data")), None),
     (both(BY_ITSELF, shell("rm -r data/*")), None),
     (shell("echo x > data/peer-marks"), None),
+    (lambda node, _: node.config.write_text(node.config.read_text(), encoding="utf-16", newline="\r\n"), None),
+    (shell("sed 's/^/  /' tls/ca.pem > more; cat more >> tls/ca.pem"), "ca.pem isn't valid PEM"),
     (occupy("peer_port"), "listen.peer: can't listen on 127.0.0.1 port"),
     (occupy("api_port"), "listen.api: can't listen on 127.0.0.1 port"),
     (occupy("http_port"), "already in use by another process"),

@@ -209,6 +209,9 @@ def test_a_bad_bundle_is_refused_with_its_cause(desk):
         assert desk.files() == before
     assert "n1 wasn't started, because" in desk.install("m", "\ufeff" + good.replace("\n", "\r\n"))
     assert (desk.home / "m/secrets/key").read_text() == "secret\n"
+    (desk.home / "utf-16").write_text(desk.bundle("n1", "w"), encoding="utf-16")
+    desk.run(noctua.NOCTUAD, "install", "--config", desk.home / "w/noctuad.yaml", desk.home / "utf-16")
+    assert (desk.home / "w/tls/node.key").read_bytes() == (desk.home / "m/tls/node.key").read_bytes()
 
 
 def test_install_replaces_nothing_and_can_be_repeated(desk):

@@ -20,6 +20,7 @@ TEST(test_what_was_meant) {
         ROW("\xef\xbb\xbf", ""),
         ROW("a: 1\r\nb: \xc3\xa4\r\n", "a: 1\nb: \xc3\xa4\n"),
         ROW("a\r\n\r\nb", "a\n\nb"),
+        ROW("a\rb\r\r\nc\r", "a\nb\n\nc\n"),
         ROW("\xe2\x82\xac\tx", "\xe2\x82\xac\tx"),
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
@@ -44,18 +45,12 @@ TEST(test_what_is_no_text) {
 #define FLAW(saved, line, column, words) {saved, sizeof(saved) - 1, line, column, words}
         FLAW("\xff\xfe"
              "a\0:\0",
-             1, 1, "UTF-16"),
-        FLAW("\xfe\xff\0a", 1, 1, "UTF-16"),
-        FLAW("a\0:\0", 1, 1, "UTF-16"),
-        FLAW("a: 1\n\xc3\xa4\xc3\xa4: \x07", 2, 5, "a control character (0x07)"),
-        FLAW("a: 1\nb: 2\rc: 3", 2, 5, "a carriage return without a newline"),
-        FLAW("a\r", 1, 2, "a carriage return without a newline"),
-        FLAW("caf\xe9\n", 1, 4, "not UTF-8 (byte 0xe9)"),
-        FLAW("ab\0\0", 1, 3, "a control character (0x00)"),
+             1, 1, "not UTF-8: save the file as plain text in UTF-8"),
+        FLAW("a\0:\0", 1, 2, "or save the file as plain text in UTF-8"),
+        FLAW("a: 1\n\xc3\xa4\xc3\xa4: \x07", 2, 5, "a control character"),
+        FLAW("a\rb\r\ncaf\xe9\n", 3, 4, "not UTF-8"),
         FLAW("a\xc2\x85", 1, 2, "a control character"),
-        FLAW("{\\rtf1\\ansi\na: 1}", 1, 1, "RTF, as TextEdit and WordPad save it"),
-        FLAW("PK\x03\x04\x14", 1, 1, "an Office document"),
-        FLAW("\x1f\x8b\x08", 1, 1, "compressed"),
+        FLAW("\x1f\x8b\x08", 1, 1, "plain text"),
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         char text[64];

@@ -57,6 +57,10 @@ static const struct {
     ROW("", ERROR_INVALID, "is empty"),
     ROW(" \n", ERROR_INVALID, "is empty"),
     ROW("hunter2\nhunter3\n", ERROR_INVALID, "several lines"),
+    ROW("hunter2\r", ERROR_OK, "hunter2"),
+    ROW("hunter2\rhunter3", ERROR_INVALID, "several lines"),
+    ROW("hunter\xe2\x80\x8b-2", ERROR_INVALID, "has a zero-width space (U+200B): it can't be seen"),
+    ROW("\xff\xfeh", ERROR_INVALID, "not UTF-8"),
     ROW("hunter2\x01", ERROR_INVALID, "a control character"),
 };
 

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <uchar.h>
 
 #include "test.h"
 #include "base/text.h"
@@ -30,6 +31,7 @@ TEST(test_forms) {
         FORM("a: x\nb: [y z]"),
         FORM("\xef\xbb\xbf"
              "a: x\r\nb: [y z]\r\n"),
+        FORM("a: x\rb: [y z]\r"),
         FORM("---\na: x\nb: [y z]\n"),
         FORM("--- # spec\na: x\nb: [y z]\n...\n"),
         FORM("a: x\nb: [y z]\n---\n"),
@@ -52,6 +54,41 @@ TEST(test_forms) {
             fail_msg("row %zu: %s", i, findings.count > 0 ? findings.items[0].message : "differs");
         }
         yaml_tree_finish(&tree);
+    }
+}
+
+/* `saved` begins with U+FEFF, so this is UTF-16 with a byte order mark, in either order. */
+static size_t write_utf16(const char16_t *saved, bool is_big_endian, char *to) {
+    size_t size = 0;
+    for (; *saved != 0; saved++) {
+        to[size++] = (char)(is_big_endian ? *saved >> 8 : *saved);
+        to[size++] = (char)(is_big_endian ? *saved : *saved >> 8);
+    }
+    return size;
+}
+
+TEST(test_utf16_is_decoded) {
+    for (int is_big_endian = 0; is_big_endian <= 1; is_big_endian++) {
+        char saved[128];
+        struct buffer text = {0};
+        size_t size =
+            write_utf16(u"\ufeffa: \u20ac\U0001f989\r\nb: x\u00a0y\r", is_big_endian, saved);
+        assert_int_equal(yaml_decode(saved, size, &text, &findings), ERROR_OK);
+        assert_string_equal(text.data, "a: \u20ac\U0001f989\nb: x" NBSP "y\n");
+        buffer_finish(&text);
+
+        struct yaml_tree tree = read_text(saved, size);
+        assert_string_equal(yaml_find(tree.root, "a")->text, "\u20ac\U0001f989");
+        assert_int_equal(findings.count, 1);
+        assert_int_equal(findings.items[0].line, 2);
+        assert_int_equal(findings.items[0].column, 5);
+        yaml_tree_finish(&tree);
+
+        tree = read_text(saved, size - 1); /* half a character */
+        assert_null(tree.root);
+        assert_int_equal(findings.items[0].line, 2);
+        assert_int_equal(findings.items[0].column, 7);
+        assert_non_null(strstr(findings.items[0].message, "save the file as plain text in UTF-8"));
     }
 }
 
@@ -112,6 +149,7 @@ TEST(test_syntax_errors) {
         {"```yaml\na: 1\n```\n", FINDING_ERROR, 1, 1, "a backtick: delete lines of ```"},
         {"a: 1\nb: [\n", FINDING_ERROR, 3, 1, "a bracket or brace isn't closed"},
         {"a: [b\nc: d\n", FINDING_ERROR, 2, 2, "did not find expected ',' or ']'"},
+        {"{\\rtf1\\ansi\n{\\fonttbl}\na: 1\\\n}", FINDING_ERROR, 2, 1, "save it as plain text"},
         {"a: 1\nb: */*\n", FINDING_ERROR, 2, 4, "begins with * or & needs quotes"},
         {"a: 1\n*.b.c: 2\n", FINDING_ERROR, 2, 1, "begins with * or & needs quotes"},
         {"a: *:80\n", FINDING_ERROR, 1, 4, "begins with * or & needs quotes"},

@@ -25,7 +25,7 @@ TEST(test_the_forms_of_a_key) {
         "hmac-sha256.:Noctua:" SECRET,
         "key Noctua{algorithm hmac-sha256.;secret \"" SECRET "\";};",
         "key Noctua{algorithm HMAC-SHA256;secret \"" SECRET "\";};",
-        "key\u00a0\u201cNoctua\u201d { algorithm hmac-sha256; secret \u201c" SECRET "\u201d; };",
+        "# Noctua\u2019s\u00a0key\n" BIND,
     };
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         struct rfc2136_key key;
@@ -50,6 +50,13 @@ TEST(test_a_refused_key_is_never_quoted) {
         {"hmac-md5:noctua:" SECRET, "hmac-sha256 or hmac-sha512"},
         {"hmac-sha256:noctua:A1HweIT", "base64"},
         {"hmac-sha256:noctua:A1HweIT!", "base64"},
+        {"key\u00a0a { algorithm hmac-sha256; secret \"" SECRET "\"; };",
+         "line 1 has a no-break space (U+00A0): type a plain blank"},
+        {"key a { algorithm hmac-sha256;\nsecret \u201c" SECRET "\u201d; };",
+         "line 2 has a curly quote (U+201C): type \" or '"},
+        {"hmac-sha256:noctua:A1Hwe\u200bITk", "line 1 has a zero-width space (U+200B)"},
+        {"hmac\u2011sha256:noctua:" SECRET, "line 1 has a no-break hyphen (U+2011)"},
+        {"# Noctua\u2019s\nhmac-md5:noctua:" SECRET, "hmac-sha256 or hmac-sha512"},
         {LINE "\n" LINE, "something follows"},
         {BIND BIND, "line 5 begins a second key"},
         {"key:\n  - id: noctua\n    secret: " SECRET, "its algorithm"},

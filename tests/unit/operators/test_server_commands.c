@@ -459,12 +459,13 @@ static const char good_spec[] = "version: 1\n"
                                 "    checks:\n"
                                 "      api: {url: 'http://r.$region.example.com/health'}\n";
 
-static const Noctua__Reply *ask_spec(struct tester *tester, const char *text, bool dry_run,
-                                     uint64_t expected_index) {
+static const Noctua__Reply *ask_spec_bytes(struct tester *tester, const char *text,
+                                           size_t size_bytes, bool dry_run,
+                                           uint64_t expected_index) {
     Noctua__SpecApplyRequest apply = NOCTUA__SPEC_APPLY_REQUEST__INIT;
     Noctua__Request request = NOCTUA__REQUEST__INIT;
     apply.text.data = (uint8_t *)text;
-    apply.text.len = strlen(text);
+    apply.text.len = size_bytes;
     apply.file_name = (char *)"s.yaml";
     apply.dry_run = dry_run;
     apply.expected_index = expected_index;
@@ -474,6 +475,27 @@ static const Noctua__Reply *ask_spec(struct tester *tester, const char *text, bo
     request.body_case = NOCTUA__REQUEST__BODY_SPEC_APPLY;
     request.spec_apply = &apply;
     return ask(tester, &request);
+}
+
+static const Noctua__Reply *ask_spec(struct tester *tester, const char *text, bool dry_run,
+                                     uint64_t expected_index) {
+    return ask_spec_bytes(tester, text, strlen(text), dry_run, expected_index);
+}
+
+/* noctuactl decodes a file before it sends the text, but another client may not. */
+TEST(test_only_utf8_with_unix_line_ends_is_stored, set_up, tear_down) {
+    static struct tester tester;
+    char returns[sizeof good_spec], utf16[2 * sizeof good_spec] = "\xff\xfe";
+    for (size_t i = 0; i < sizeof good_spec - 1; i++) {
+        returns[i] = good_spec[i] == '\n' ? '\r' : good_spec[i];
+        utf16[2 + 2 * i] = good_spec[i];
+    }
+    open_as(&tester, ADMIN);
+    expect(ask_spec_bytes(&tester, utf16, sizeof utf16, false, 0), 2, "SPEC");
+    expect(ask_spec_bytes(&tester, returns, sizeof good_spec - 1, false, 0), 0, "");
+    assert_memory_equal(state_find_revision(node.group.state, 0)->text, good_spec,
+                        sizeof good_spec - 1);
+    leave(&tester);
 }
 
 TEST(test_spec, set_up, tear_down) {

@@ -1,5 +1,4 @@
-/* Copes with what editors and word processors put into a text file: byte order marks, Windows
- * line ends, other encodings, and characters that look like others. */
+/* Reads UTF-8 text with any kind of line end, and names the characters that look like others. */
 #ifndef BASE_SAVED_TEXT_H
 #define BASE_SAVED_TEXT_H
 
@@ -10,11 +9,11 @@
  * counts characters, not bytes. */
 struct text_flaw {
     uint32_t line, column;
-    char words[128];
+    const char *words; /* never quotes the text, which may be a secret */
 };
 
-/* Removes a byte order mark and turns each "\r\n" into "\n", in place. The text can only get
- * shorter. Returns false and fills *ret_flaw if the bytes aren't UTF-8 text, or contain a
+/* Removes a byte order mark and turns each "\r\n" or "\r" into "\n", in place. The text can only
+ * get shorter. Returns false and fills *ret_flaw if the bytes aren't UTF-8 text, or contain a
  * control character. */
 bool saved_text_clean(char *text, size_t *size_bytes, struct text_flaw *ret_flaw);
 
@@ -23,6 +22,8 @@ bool saved_text_clean(char *text, size_t *size_bytes, struct text_flaw *ret_flaw
  * description such as "a no-break space (U+00A0)". Otherwise it returns NULL. */
 enum lookalike { LOOKALIKE_BLANK, LOOKALIKE_HIDDEN, LOOKALIKE_QUOTE, LOOKALIKE_SIGN };
 const char *text_lookalike(const char *text, size_t size_bytes, enum lookalike *ret_kind);
+/* Says what a person must do about such a character, as in "type a plain blank". */
+const char *text_lookalike_cure(enum lookalike kind);
 
 /* If the text begins with a space, a tab, a character that looks like a space, or an invisible
  * character, returns that character's size in bytes. Otherwise returns 0. */

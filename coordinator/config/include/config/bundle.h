@@ -43,11 +43,10 @@ void bundle_write_files(const struct bundle_file *files, uint32_t count, struct 
 void bundle_write_indented(const char *text, int indent, struct buffer *out);
 
 /* Parses a bundle (the YAML file with all files of one node) and the node configuration in it.
- * `text` must have a NUL after its `size_bytes` bytes, and is modified in place. The strings in
- * `ret` have no final newline, and point into `ret_tree`. The caller must call yaml_tree_finish on
- * `ret_tree`, even after a failure. An error message has no subject ("is empty"), so the caller
- * puts the bundle's name before it. */
-enum error_code bundle_parse(char *text, size_t size_bytes, struct yaml_tree *ret_tree,
+ * The strings in `ret` have no final newline, and point into `ret_tree`. The caller must call
+ * yaml_tree_finish on `ret_tree`, even after a failure. An error message has no subject ("is
+ * empty"), so the caller puts the bundle's name before it. */
+enum error_code bundle_parse(const char *bytes, size_t size_bytes, struct yaml_tree *ret_tree,
                              struct bundle *ret, struct node_config *ret_config,
                              struct error *error);
 

@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/buffer.h"
 #include "base/error.h"
 #include "config/findings.h"
 
@@ -35,7 +36,13 @@ struct yaml_tree {
     void *memory;           /* all nodes and texts */
 };
 
-/* Reads one document. After a mistake, adds a finding, leaves `ret` empty and returns
+/* Turns the bytes of a YAML file into UTF-8 with Unix line ends and no byte order mark. The file
+ * may have any encoding and line ends that libyaml reads. If it isn't text, adds a finding and
+ * returns ERROR_INVALID. The caller frees `ret_text`, whose data is never NULL. */
+enum error_code yaml_decode(const char *bytes, size_t size_bytes, struct buffer *ret_text,
+                            struct spec_findings *findings);
+
+/* Decodes and reads one document. After a mistake, adds a finding, leaves `ret` empty and returns
  * ERROR_INVALID. A duplicate key is the exception: it adds an error, the first value is kept, and
  * the result may be ERROR_OK. So callers must also check findings->error_count. */
 enum error_code yaml_tree_read(const char *text, size_t size_bytes, size_t limit_bytes,
