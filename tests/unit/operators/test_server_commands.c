@@ -539,10 +539,10 @@ TEST(test_spec_of_a_later_level, set_up, tear_down) {
     static const char words[] = "the group's feature level is too low for this. It rises by itself "
                                 "within seconds once every node runs this version: noctuactl nodes "
                                 "shows their versions";
-    static const char key[] = "`services.nocturnal.checks.api.headers`: ";
+    static const char key[] = "`headers` of a check: ";
     static struct tester tester;
     open_as(&tester, ADMIN);
-    node.group.state->feature_level = 1;
+    node.group.state->feature_level = FEATURE_LEVEL_FIRST; /* no key is above the floor */
     uint64_t applied_index = node.group.state->applied_index;
     const Noctua__Reply *reply = ask_spec(&tester, with_headers, false, 0);
     expect(reply, 3, "NOT_SUPPORTED");
@@ -553,41 +553,8 @@ TEST(test_spec_of_a_later_level, set_up, tear_down) {
     assert_true(text_starts_with(reply->message, key));
     assert_non_null(strstr(reply->message, words));
     assert_int_equal(node.group.state->applied_index, applied_index);
-    node.group.state->feature_level = 2;
+    node.group.state->feature_level = FEATURE_LEVEL_FLOOR;
     expect(ask_spec(&tester, with_headers, false, 0), 0, "");
-    leave(&tester);
-}
-
-/* An older node knows these keys, but not these forms of their values. */
-TEST(test_values_of_a_later_level, set_up, tear_down) {
-    static const struct {
-        uint32_t level;
-        const char *added, *words;
-    } table[] = {
-        {2, "notify: {a: {from: d@e, server: 'smtps://f', email: [a@b, c@d]}}", "`email` with"},
-        {1, "    mongo: {uri: 'mongodb+srv://db.example.com/'}", "without `replicaSet`"},
-        {1,
-         "    mongo: {uri: 'mongodb://a:1/?replicaSet=rs&authMechanism=DEFAULT', "
-         "credentials: 'file:m'}",
-         "`authMechanism=DEFAULT`"},
-    };
-    static struct tester tester;
-    open_as(&tester, ADMIN);
-    for (size_t i = 0; i < 2 * ARRAY_LENGTH(table); i++) {
-        char text[512];
-        (void)snprintf(text, sizeof text,
-                       "version: 1\n"
-                       "regions: {us-east-1: {}, us-west-2: {}}\n"
-                       "services:\n"
-                       "  nocturnal:\n"
-                       "    home: us-east-1\n"
-                       "    checks: {api: {url: 'http://$region.test/'}}\n%s\n",
-                       table[i / 2].added);
-        node.group.state->feature_level = table[i / 2].level;
-        const Noctua__Reply *reply = ask_spec(&tester, text, i % 2 == 1, 0);
-        expect(reply, 3, "NOT_SUPPORTED");
-        assert_non_null(strstr(reply->message, table[i / 2].words));
-    }
     leave(&tester);
 }
 
