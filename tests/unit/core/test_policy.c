@@ -390,3 +390,27 @@ TEST(test_copying_and_clearing_a_report_leave_nothing_behind) {
     memset(&from, 0, sizeof from);
     assert_memory_equal(&to, &from, sizeof to);
 }
+
+TEST(test_a_report_that_is_older_than_the_state_changes_no_opinion, ADOPTED) {
+    struct group *group = *state;
+    struct node *node = &group->state->nodes[EU];
+    group_report(group, EVERYBODY, all_up);
+    struct report *report = group->reports[EU];
+    report->opinions[0][EAST].value = OPINION_DOWN;
+    assert_non_null(proposed(group, COMMAND_OPINION));
+    node->sequence = report->sequence + 1;
+    assert_null(proposed(group, COMMAND_OPINION));
+    node->sequence = 0;
+    node->boot++;
+    assert_null(proposed(group, COMMAND_OPINION));
+    group->input.received_ms[EU] -= REPORT_EXPIRE_MS + 1;
+    assert_int_equal(proposed(group, COMMAND_EXPIRE)->expire.boot, node->boot);
+}
+
+TEST(test_a_report_about_another_spec_changes_no_opinion, ADOPTED) {
+    struct group *group = *state;
+    group_report(group, EVERYBODY, all_up);
+    group->reports[EU]->opinions[0][EAST].value = OPINION_DOWN;
+    group->reports[EU]->spec_index--;
+    assert_null(proposed(group, COMMAND_OPINION));
+}

@@ -602,3 +602,74 @@ TEST(test_each_row_that_blocks_a_failover_is_recorded_once_in_a_window, PLAY) {
     assert_false(play_lead(group, 2 * CONFIRM_S));
     assert_int_equal(group->state->event_count, events_before + 1);
 }
+
+/* The leader commits a ruling only if it differs from the last one. */
+TEST(test_rulings_differ_in_every_field_but_their_time) {
+    static const struct ruling last = {0};
+    static const struct ruling others[] = {{.epoch = 1},
+                                           {.users = 1},
+                                           {.is_lost = true},
+                                           {.to = 1},
+                                           {.allowance = ALLOW_ALL},
+                                           {.reason = 1},
+                                           {.row = 1},
+                                           {.differs_ms = 1},
+                                           {.turn_ms = 1},
+                                           {.is_turn_due = true},
+                                           {.waived = 1},
+                                           {.trial_ms = 1},
+                                           {.suspect_index = 1},
+                                           {.chosen = 1},
+                                           {.has_come_back = true},
+                                           {.retry_ms = 1},
+                                           {.certain_ms = 1},
+                                           {.url_works = true},
+                                           {.url_has_worked = true},
+                                           {.url_outlives_database = true},
+                                           {.may_have_unseen_writes = true},
+                                           {.was_down_to_promote = true},
+                                           {.has_old_primary = true},
+                                           {.loss_ms = 1},
+                                           {.regions[WEST].lack = 1},
+                                           {.regions[WEST].lack_row = 1},
+                                           {.regions[WEST].due_ms = 1},
+                                           {.regions[WEST].has_answered = true},
+                                           {.regions[WEST].was_dead = true},
+                                           {.regions[WEST].fell_with_users = true},
+                                           {.regions[WEST].failed_ms = 1},
+                                           {.regions[WEST].excused_ms = 1},
+                                           {.regions[WEST].doubted_ms = 1}};
+    for (size_t i = 0; i < ARRAY_LENGTH(others); i++) {
+        assert_false(rulings_are_alike(&last, &others[i]));
+    }
+    assert_true(rulings_are_alike(&last, &(struct ruling){.time_ms = 1}));
+}
+
+TEST(test_a_reason_needs_its_own_text_unless_a_gate_explains_it) {
+    assert_true(reason_needs_own_text(REASON_NO_DNS));
+    assert_true(reason_needs_own_text(REASON_COPIES));
+    assert_false(reason_needs_own_text(REASON_MAINTENANCE));
+    assert_string_equal(reason_past_text(REASON_NONE), "could not take the users");
+    assert_string_not_equal(reason_past_text(REASON_NO_DNS), reason_past_text(REASON_NONE));
+}
+
+/* --- steps that apply refuses --- */
+
+TEST(test_no_step_starts_once_the_move_is_being_cancelled, PLAY) {
+    struct group *group = play_open(WITH_COPIES | WITH_SET);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_until_sent(group, STEP_PREFER);
+    assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
+    assert_int_equal(group_execution(group)->phase, EXECUTION_CANCELLING);
+    assert_int_equal(play_start(group, STEP_SWITCH), CORE_PHASE);
+}
+
+TEST(test_a_decided_move_does_not_begin_while_automation_is_halted, PLAY) {
+    struct group *group = play_open(0);
+    play_kill(group, EAST);
+    assert_true(play_lead(group, 2 * CONFIRM_S));
+    group->state->halted = true;
+    assert_int_equal(play_start(group, STEP_LEASE), CORE_GATE);
+    group->state->halted = false;
+    assert_int_equal(play_start(group, STEP_LEASE), CORE_OK);
+}

@@ -406,3 +406,15 @@ TEST(test_services_may_have_the_same_fence_name_in_different_zones) {
     assert_null(spec_broken_rule(spec));
     free(spec);
 }
+
+TEST(test_a_region_gets_the_common_settings_and_its_own) {
+    static const char settings[] = "cluster a\n@west replicas 2\n@western replicas 3\n";
+    char own[CAPACITY_SETTINGS_SIZE];
+    assert_true(spec_settings_are_regional(settings));
+    assert_true(spec_settings_are_regional("@west replicas 2\n"));
+    assert_false(spec_settings_are_regional("user a@b\n"));
+    spec_settings_of_region(settings, "west", own);
+    assert_string_equal(own, "cluster a\nreplicas 2\n");
+    spec_settings_of_region(settings, "east", own);
+    assert_string_equal(own, "cluster a\n");
+}

@@ -287,3 +287,42 @@ TEST(test_the_leader_names_a_region_that_lacks_only_an_approval, PLAY) {
     assert_int_equal(policy_choose_turn(group->state, &group->input, 0, &to, gates), GATE_MODE);
     assert_int_equal(to, SOUTH);
 }
+
+static enum core_error reject(struct group *group) {
+    return group_choice(group, COMMAND_REJECT, "");
+}
+
+TEST(test_a_rejection_holds_the_turn_and_drops_its_approval, PLAY) {
+    struct group *group = play_open_due_undo(0);
+    group->state->spec.services[0].mode = MODE_ADVISE;
+    assert_false(play_lead(group, 5 * CONFIRM_S));
+    assert_int_equal(approve(group, "us-east-1", group_service(group)->epoch + 1), CORE_OK);
+    assert_int_equal(reject(group), CORE_OK);
+    assert_true(group_saw(group, EVENT_REJECTED));
+    assert_string_equal(group_execution(group)->approved_by, "");
+    assert_int_equal(move_turn_gate(group->state, 0, EAST), GATE_VETOED);
+    play_assert_waits(group);
+}
+
+TEST(test_a_rejection_of_a_redirection_leaves_the_move_open, PLAY) {
+    struct group *group = play_open_due_redirection(0);
+    group->state->spec.services[0].mode = MODE_ADVISE;
+    assert_false(play_lead(group, 5 * CONFIRM_S));
+    assert_int_equal(reject(group), CORE_OK);
+    group->state->spec.services[0].mode = MODE_AUTO;
+    play_assert_waits(group);
+    assert_int_equal(group_execution(group)->to, WEST);
+}
+
+TEST(test_only_a_turn_that_needs_permission_can_be_rejected, PLAY) {
+    struct group *group = play_open(WITH_MORE_REGIONS);
+    struct ruling *ruling = &group_service(group)->ruling;
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    assert_int_equal(reject(group), CORE_NOT_SUSPECTED); /* the rule agrees with the move */
+    ruling->to = EAST;
+    assert_int_equal(reject(group), CORE_NOT_SUSPECTED); /* that turn only ends the move */
+    ruling->to = NORTH;
+    assert_int_equal(reject(group), CORE_NOT_SUSPECTED); /* no switchover is redirected */
+    ruling->epoch--;
+    assert_int_equal(reject(group), CORE_NOT_SUSPECTED); /* the ruling is about another move */
+}
