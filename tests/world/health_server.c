@@ -145,11 +145,25 @@ void health_server_destroy(struct health_server *server) {
 
 /* --- the control API --- */
 
+static enum error_code health_rename(struct world *world, const char *old_id, const char *new_id,
+                                     struct error *error) {
+    struct health_check *check = health_checks_find(&world->health_checks, old_id);
+    if (check == NULL || new_id == NULL || strlen(new_id) >= sizeof(check->id)) {
+        return error_set(error, ERROR_INVALID, "'check' names a health check, and 'id' its new id");
+    }
+    (void)TEXT_COPY(check->id, new_id);
+    return ERROR_OK;
+}
+
 enum error_code health_server_change(struct world *world, const char *checker, const json_t *body,
                                      struct error *error) {
     const char *mode = json_string_value(json_object_get(body, "mode"));
     const json_t *speed = json_object_get(body, "speed");
+    const char *renamed = json_string_value(json_object_get(body, "check"));
     uint64_t only = 0;
+    if (checker == NULL && renamed != NULL) {
+        return health_rename(world, renamed, json_string_value(json_object_get(body, "id")), error);
+    }
     if (checker == NULL && json_is_integer(speed) && json_integer_value(speed) >= 1 &&
         json_integer_value(speed) <= HEALTH_SPEED_MAX) {
         health_set_speed(world, (uint64_t)json_integer_value(speed));
