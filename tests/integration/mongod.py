@@ -182,10 +182,11 @@ class WorldMember(Member):
 
 class ReplicaSet:
     """Members tagged with these regions; the first has the highest priority. `far`: a round trip to a real member
-    takes ROUND_TRIP_MS, and so does one between the test world's members of two regions."""
+    takes ROUND_TRIP_MS, and so does one between the test world's members of two regions. `first_port` gives the
+    test world's members fixed ports."""
 
     def __init__(self, directory, version, regions, key=None, election_ms=2000, arguments=(),
-                 connection=None, priorities=None, arbiters=(), far=False):
+                 connection=None, priorities=None, arbiters=(), far=False, first_port=None):
         self.directory = Path(directory)
         self.login = None
         self.far = far
@@ -206,8 +207,9 @@ class ReplicaSet:
             release = version.removeprefix("world-")
             if release == "3.6" and not speaks_to_36():
                 release = "4.0"  # the same rules by another name
+            ports = ("--mongo-port", first_port) if first_port else ()
             self.world = noctua.World(self.directory / "world", arguments=(
-                "--mongo", f"{SET}:{release}:{len(regions)}", "--mongo-fresh")).start()
+                "--mongo", f"{SET}:{release}:{len(regions)}", "--mongo-fresh", *ports)).start()
             self.members = [WorldMember(self.world, i) for i in range(len(regions))]
             for (i, one), (j, other) in itertools.combinations(enumerate(regions), 2):
                 if far and one != other:

@@ -1,10 +1,10 @@
 """Makes tests/released/VERSION.LEVEL: what a node of this version has on disk after a full life. README.md.
 
 One group lives through every kind of event that people and outages bring about, and is stopped in the
-middle of a move. It is the log that counts: nothing is asserted here but that each scene took place."""
+middle of a move. It is the log that counts: nothing is asserted here but that each scene took place.
+record_stopped.py adds a second group with a short life, of which everything is kept."""
 
 import concurrent.futures
-import os
 import re
 import shutil
 import subprocess
@@ -15,10 +15,12 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
 INTEGRATION = HERE.parent / "integration"
-sys.path[:0] = map(str, [HERE.parent / "support", INTEGRATION, *sorted(INTEGRATION.glob("[a-z]*/"))])
+sys.path[:0] = map(str, [HERE, HERE.parent / "support", INTEGRATION, *sorted(INTEGRATION.glob("[a-z]*/"))])
 
 import mongod  # noqa: E402
 import noctua  # noqa: E402
+import record_stopped  # noqa: E402
+import recorded  # noqa: E402
 from conftest import running_world  # noqa: E402
 from test_damage import flip  # noqa: E402
 from test_damaged_state import snapshots  # noqa: E402
@@ -67,10 +69,7 @@ def fall(group, world, region):
 
 
 def switch_over(group, to, *more):
-    """Waits for the gates, which may still hold it just after the replica set's last election."""
-    words = ["switchover", "nocturnal", "--to", to, "--yes", *more]
-    noctua.wait_until(lambda: group.ctl(*words[:4], "--dry-run", check=False).returncode == 0, 60, "the gates pass")
-    group.ctl(*words)
+    recorded.switch_over(group, "nocturnal", to, *more)
 
 
 def modes(group, replica_set, world):
@@ -357,6 +356,7 @@ def stop(group):
 
 def test_record(tmp_path):
     assert not TARGET.exists(), f"{TARGET.name} is released: first raise `version` in meson.build"
+    record_stopped.record(tmp_path / "short", tmp_path / "stopped")
     with (running_world(tmp_path / "world", "--kubernetes") as world,
           mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set):
         world.edit({"changes": [{"set": s} for s in record_sets()]})
@@ -411,6 +411,7 @@ def test_record(tmp_path):
         kinds = {e["kind"] for e in group.events(*EVENTS)}
         print("never happened:", *sorted(set(EVENTS) - kinds - {"recovered", "halt", "halt-end"}))
         keep(group, last)
+    shutil.copytree(tmp_path / "stopped", TARGET / "stopped")
 
 
 EVENTS = re.findall(r'^    X\(\w+, "([a-z-]+)",',
@@ -422,8 +423,7 @@ def keep(group, last):
     TARGET.mkdir()
     data = group.nodes["n1"].directory / "data"
     shutil.copytree(data / "raft", TARGET / "raft")
-    for segment in (TARGET / "raft").glob("open-*"):  # 8 MiB each, nearly all of it zeros
-        os.truncate(segment, len(segment.read_bytes().rstrip(b"\0")) // 4096 * 4096 + 8192)
+    record_stopped.shorten_open_segments(TARGET / "raft")
     shutil.copy(data / "high-water", TARGET)
     for name, node in group.nodes.items():
         shutil.copy(node.directory / "data" / "meta", TARGET / f"meta-{name}")

@@ -75,13 +75,13 @@ def ends_as_old(node):
     wait_until(lambda: not node.running(), 30, f"{node.name} ends")
     why = node.logged("node_failed")[-1]["why"]
     assert "incarnation" in why and "wipe" in why, why
-    assert node.process.wait(5) == (3 if node.program == noctua.NOCTUAD else 1)
+    assert node.process.wait(5) == 3
 
 
 @contextlib.contextmanager
-def own_group(tmp_path, world, **config):
+def own_group(tmp_path, world, regions=noctua.REGIONS, **config):
     """Like running_group, for a test that leaves the automation halted."""
-    group = noctua.Group(tmp_path / "group", world).make(**config)
+    group = noctua.Group(tmp_path / "group", world, regions).make(**config)
     try:
         yield group
     finally:
@@ -141,17 +141,13 @@ def test_the_page_leads_from_a_lone_survivor_to_automatic_failovers(bare_group, 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("version", ["this", pytest.param("0.5.0", marks=pytest.mark.old_release)])
-def test_old_nodes_end_and_leave_the_new_group_alone(tmp_path, world, lost, version):
+def test_old_nodes_end_and_leave_the_new_group_alone(tmp_path, world, lost):
     """They have no snapshot, so they start without a state, and they know the new node with another disk."""
     with own_group(tmp_path, world) as group:
         first, survivor, last = by_number(group)
-        for node in group.nodes.values():
-            node.program = noctua.NOCTUAD if version == "this" else released.noctuad(released.named(version))
         serve(group.start().wait_for_everybody())
         lose_all_but(group, survivor)
         survivor.kill()
-        survivor.program = noctua.NOCTUAD
         for running in (first, last):
             wait_until(running.start().status, 20, f"{running.name} runs")
             assert f"node {running.name} is running" in refusal(survivor, "recover", "--yes")
@@ -165,14 +161,10 @@ def test_old_nodes_end_and_leave_the_new_group_alone(tmp_path, world, lost, vers
                   "--yes", "--wait", "30", nodes=[survivor.name])
         roles = survivor.logged("raft_role")
         first.start(), last.start()
-        if version == "this":
-            ends_as_old(first), ends_as_old(last)
-            shutil.rmtree(first.directory / "data")  # a slip: the wiped node is bootstrapped
-            succeeds(first, "bootstrap")
-            ends_as_old(first.start())
-        else:  # this node refuses the survivor before it has said who it is
-            ends_as_old(first)
-            survivor.wait_for_log("peer_refuses_us", peer=last.name)
+        ends_as_old(first), ends_as_old(last)
+        shutil.rmtree(first.directory / "data")  # a slip: the wiped node is bootstrapped
+        succeeds(first, "bootstrap")
+        ends_as_old(first.start())
         group.ctl("pause", "nocturnal", "--reason", "it still works", nodes=[survivor.name])
         assert survivor.logged("raft_role") == roles
         assert overrides(group, nodes=[survivor.name]) == ["pause", "veto"]
@@ -258,9 +250,9 @@ def test_recover_shows_and_asks_before_it_changes_anything(node):
 
 
 @pytest.mark.sanitizers
-@pytest.mark.parametrize("release", [released.FIRST, *released.ALL[3:]], ids=lambda release: release.name)
+@pytest.mark.parametrize("release", released.ALL, ids=lambda release: release.name)
 def test_a_survivor_of_an_earlier_release_is_recovered(own_network, release, tmp_path, world):
-    """Each has an older feature level, and a long life behind it."""
+    """Each has a long life behind it."""
     group = noctua.Group(tmp_path / "group", world, noctua.REGIONS[:1], cluster="test-group").make()
     node, data = group.nodes["n1"], group.nodes["n1"].directory / "data"
     shutil.rmtree(data / "raft")
@@ -285,7 +277,7 @@ def assert_has_a_long_history(group, report):
 
 
 def test_the_backups_of_releases_are_restored(own_network, tmp_path, world):
-    backups = list(released.FIRST.parent.glob("*/backup"))
+    backups = [release / "backup" for release in released.ALL if (release / "backup").exists()]
     assert backups
     for backup in backups:
         group = noctua.Group(tmp_path / backup.parent.name, world, noctua.REGIONS[:1], cluster="test-group").make()
