@@ -83,7 +83,7 @@ test: ## every part of the product, in some minutes: format, unit, simulator, in
 
 test-all: ## about 20 minutes: slow tests, linters, coverage and sanitizers
 	@tests/run --rest
-test-long: ## what doesn't fit into CI, one to two hours: rare faults, the package, real servers, older releases, the image, long simulations, the models, a fresh Debian 13
+test-long: ## what doesn't fit into CI, one to two hours: rare faults, the package, real servers, the image, long simulations, the models, a fresh Debian 13
 	@tests/run --long
 
 test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, about half an hour; installs them from conda-forge, and mongosh from npm; LONG=1 adds the Terraform module, with the AWS provider (1.3 GB)

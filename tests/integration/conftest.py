@@ -52,7 +52,8 @@ SHORT = {
 # One worker runs all tests of a file: those that take longest come first, or the others end and wait.
 LONGEST = ["test_records.py", "test_mongo_move.py", "test_mongo_boundaries.py", "test_time.py", "test_targets.py",
            "test_promise.py", "test_upgrade.py", "test_any_node.py", "test_lease.py", "test_pages.py", "test_people.py",
-           "test_move.py", "test_lifecycle.py", "test_ready.py", "test_runbooks.py", "test_quotas.py", "test_nights.py"]
+           "test_move.py", "test_lifecycle.py", "test_ready.py", "test_runbooks.py", "test_quotas.py", "test_nights.py",
+           "test_released_data.py"]
 
 
 def of_replica_sets(item):
@@ -74,24 +75,26 @@ def on_real_servers(items):
 RARE = ["checks/test_reach.py", "databases/test_rds_faults.py",
         "disks/*", "dns/test_latch*", "dns/test_targets.py", "dns/test_users_way.py",
         "group/test_adopt_all.py", "group/test_last_node.py", "group/test_network.py", "group/test_one_group.py",
-        "group/test_time.py", "mongo/test_mongo_boundaries.py", "mongo/test_mongo_counts.py",
+        "group/test_time.py", "group/test_upgrade_open_work.py",
+        "mongo/test_mongo_boundaries.py", "mongo/test_mongo_counts.py",
         "mongo/test_mongo_forced.py", "mongo/test_mongo_layouts.py", "mongo/test_mongo_load.py",
         "mongo/test_mongo_races.py", "moves/test_boundaries.py", "moves/test_stages.py", "nodes/test_first_start.py",
         "nodes/test_hostile.py", "nodes/test_init.py", "nodes/test_slips.py", "project/test_other_systems.py",
-        "runbooks/test_nocturnal.py", "*/test_quotas.py"]
+        "promise/test_broken_promise.py", "runbooks/test_nocturnal.py", "*/test_quotas.py"]
+# CI runs the slow tests of these files with all their parameters.
+WHOLE = ["test_released_data.py"]
 
 
 def part_of(item, has_first_parameters):
     if not item.get_closest_marker("slow"):
         return "once" if has_first_parameters else "rest"
-    return "rest" if has_first_parameters and not any(map(item.path.match, RARE)) else "rare"
+    is_in_ci = (has_first_parameters or item.path.name in WHOLE) and not any(map(item.path.match, RARE))
+    return "rest" if is_in_ci else "rare"
 
 
 def of_part(items, part):
     chosen, seen = [], set()
     for item in filter(of_replica_sets, items):
-        if part is not None and item.get_closest_marker("old_release"):
-            continue
         test = (item.path, getattr(item, "originalname", item.name))
         its_part = part_of(item, test not in seen)
         # Only tests of replica sets can run on simulated servers too. The stage `real` runs the others.
@@ -126,12 +129,10 @@ def in_user_namespace(item):
 def pytest_collection_modifyitems(config, items):
     """NOCTUA_TESTS chooses a part. `once` runs each test that isn't slow with its first parameters. `rest` runs their
     other parameters, and the slow tests with their first. `rare` runs the slow tests' other parameters, and the slow
-    tests of RARE. `real` is the selection for real servers, and `releases` builds older releases than the last."""
+    tests of RARE. `real` is the selection for real servers."""
     part = os.environ.get("NOCTUA_TESTS")
     if part == "real":
         chosen = on_real_servers(items)
-    elif part == "releases":
-        chosen = [item for item in items if item.get_closest_marker("old_release")]
     else:
         chosen = of_part(items, part)
     config.hook.pytest_deselected(items=[i for i in items if i not in chosen])

@@ -600,7 +600,7 @@ services:
 {extra}"""
 
     def wait_for_level(self, level=FEATURE_LEVEL):
-        """A new group begins at feature level 1, until the leader has heard every node."""
+        """After an upgrade, the level rises when the leader has heard that every node supports it."""
         return wait_until(lambda: self.ask("version")["feature_level"] >= level, 20,
                           f"feature level {level}")
 

@@ -1,4 +1,4 @@
-"""The programs of releases, built from git's history: tests of upgrades start from them."""
+"""The releases in tests/released, and the programs of the last one, built from git's history."""
 
 import fcntl
 import hashlib
@@ -12,16 +12,12 @@ from pathlib import Path
 import noctua
 import pytest
 
+ALL = sorted((noctua.ROOT / "tests" / "released").glob("[0-9]*"), key=lambda d: [int(n) for n in d.name.split(".")])
 # A release of this tree's own feature level is no older version to upgrade from.
-ALL = sorted((d for d in (noctua.ROOT / "tests" / "released").glob("[0-9]*")
-              if int(d.suffix[1:]) < noctua.FEATURE_LEVEL),
-             key=lambda d: [int(n) for n in d.name.split(".")])
-FIRST, LAST = ALL[0], ALL[-1]
-# For pytest's parametrize. CI has time to build only the last release; the stage `releases` runs the other tests.
-EACH = [pytest.param(release, id=release.name, marks=[] if release == LAST else pytest.mark.old_release)
-        for release in ALL]
+LAST = [release for release in ALL if int(release.suffix[1:]) < noctua.FEATURE_LEVEL][-1]
+LEVEL = int(LAST.suffix[1:])
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "noctua" / "released"
-TARGETS = {"noctuad": "coordinator/main/noctuad", "noctuactl": "client/noctuactl"}
+TARGETS = {"noctuad": "coordinator/main/noctuad", "noctuactl": "client/noctuactl", "noctua-hold": "hold/noctua-hold"}
 
 
 def named(version):
@@ -29,46 +25,48 @@ def named(version):
     return release
 
 
-def commit_of(release):
+def last_commit():
     """Without the sources the test is skipped."""
-    commit = (release / "commit").read_text().strip()
+    commit = (LAST / "commit").read_text().strip()
     known = subprocess.run(["git", "-C", noctua.ROOT, "cat-file", "-e", f"{commit}^{{commit}}"],
                            capture_output=True, text=True, check=False) if shutil.which("git") else None
     if known is None or known.returncode != 0:
-        pytest.skip(f"git has no commit {commit[:7]} (release {release.name}) here: no .git, or a shallow "
+        pytest.skip(f"git has no commit {commit[:7]} (release {LAST.name}) here: no .git, or a shallow "
                     f"clone (git fetch --unshallow). {known.stderr.strip() if known else 'No git'}")
     return commit
 
 
 def chart(directory):
     """Unpacks the Helm chart of the last release into a new directory."""
-    archive = subprocess.run(["git", "-C", noctua.ROOT, "archive", f"{commit_of(LAST)}:deploy/helm/noctua"],
+    archive = subprocess.run(["git", "-C", noctua.ROOT, "archive", f"{last_commit()}:deploy/helm/noctua"],
                              capture_output=True, check=True).stdout
     directory.mkdir()
     subprocess.run(["tar", "-x", "-C", directory], input=archive, check=True)
     return directory
 
 
-def noctuad(release=LAST):
-    return program(release, "noctuad")
+def noctuad():
+    return program("noctuad")
 
 
-def noctuactl(release=LAST):
-    return program(release, "noctuactl")
+def noctuactl():
+    return program("noctuactl")
 
 
-def program(release, name):
-    """A release is built once, into a cache that all clones share."""
-    is_in_ci = os.environ.get("NOCTUA_TESTS") in ("once", "rest", "real")
-    assert release == LAST or not is_in_ci, f"this test builds release {release.name}: mark it `old_release`"
-    commit = commit_of(release)
+def hold():
+    return program("noctua-hold")
+
+
+def program(name):
+    """The last release is built once, into a cache that all clones share."""
+    commit = last_commit()
     recipe = [noctua.ROOT / "deploy" / "bootstrap" / "raft", Path("/etc/os-release")]
     digest = hashlib.sha256("".join([inspect.getsource(build), *map(Path.read_text, recipe)]).encode()).hexdigest()
     kept = {each: CACHE / f"{commit[:12]}-{digest[:12]}-{each}" for each in TARGETS}
-    copy = noctua.ROOT / "build" / "released" / release.name / name
+    copy = noctua.ROOT / "build" / "released" / commit[:12] / name
     for folder in (CACHE, copy.parent):
         folder.mkdir(parents=True, exist_ok=True)
-    with open(CACHE / f"{release.name}.lock", "w", encoding="ascii") as lock:
+    with open(CACHE / f"{LAST.name}.lock", "w", encoding="ascii") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
         if not kept[name].exists():
             with tempfile.TemporaryDirectory(dir=copy.parent) as directory:
@@ -85,32 +83,20 @@ def copy_whole(source, target):
     Path(shutil.copy(source, f"{target}.new")).rename(target)
 
 
-def compiler_of(source):
-    """Releases before 0.7.0 were written for Debian's GCC. Later ones choose their compiler."""
-    chooser = source / "deploy/bootstrap/compiler"
-    if not chooser.exists():
-        return "/usr/bin/gcc"
-    return subprocess.check_output(["bash", "-c", '. "$0" && compiler_choose', chooser], text=True).strip()
-
-
 def build(commit, directory):
-    """The daemon and the client alone, hardly optimised, with this tree's libraft. `git archive` only reads."""
+    """The three programs alone, hardly optimised, with this tree's libraft. `git archive` only reads."""
     source = directory / "source"
     (source / "build").mkdir(parents=True)
     (source / "build" / "deps").symlink_to(noctua.ROOT / "build" / "deps")
     archive = directory / "source.tar"
-    # Release 0.3.0 finds libraft by pkg-config. Through a link, since that garbles some paths.
-    deps = "${pcfiledir}/source/build/deps"
-    (directory / "raft.pc").write_text(
-        f"Name: raft\nDescription: C-Raft\nVersion: 0.22.1\nRequires: liblz4 libuv\n"
-        f"Cflags: -isystem {deps}/include\nLibs: -L{deps}/lib -lraft\n")
+    subprocess.run(["git", "-C", noctua.ROOT, "archive", "-o", archive, commit], check=True)
+    subprocess.run(["tar", "-xf", archive, "-C", source], check=True)
+    chooser = source / "deploy" / "bootstrap" / "compiler"
+    compiler = subprocess.check_output(["bash", "-c", '. "$0" && compiler_choose', chooser], text=True).strip()
     for step in (
-        ["git", "-C", noctua.ROOT, "archive", "-o", archive, commit],
-        ["tar", "-xf", archive, "-C", source],
-        ["meson", "setup", "--buildtype=plain", "-Db_ndebug=false", "-Dwerror=false",
-         f"--pkg-config-path={directory}", directory / "build", source],
+        ["meson", "setup", "--buildtype=plain", "-Db_ndebug=false", "-Dwerror=false", directory / "build", source],
         ["ninja", "-C", directory / "build", *TARGETS.values()],
     ):
         done = subprocess.run(step, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
-                              env={**os.environ, "CC": compiler_of(source)}, check=False)
+                              env={**os.environ, "CC": compiler}, check=False)
         assert done.returncode == 0, f"{step}: {done.stdout[-3000:]}"

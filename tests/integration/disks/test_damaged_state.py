@@ -1,12 +1,11 @@
 """One bit of a node's snapshot flips, in the standby's address. The damage must stay with that node: the group names
 it, replaces its state, and still moves the service to the right address."""
-import contextlib
 
 import noctua
 import pytest
+import recorded
 import released
 from conftest import running_group
-from test_messages import notify
 
 EAST, WEST = "us-east-1", "us-west-2"
 RIGHT = noctua.ADDRESSES[WEST]
@@ -39,7 +38,7 @@ def flip_the_address(node):
     at = next(i for i in range(len(content))
               if content.startswith(RIGHT.encode(), i) and content[i + len(RIGHT)] != ord("]"))
     content[at + len(RIGHT) - 1] ^= 1
-    path.write_bytes(content.replace(b"/hook", b"/hooj"))  # a receiver's URL, if the spec has one
+    path.write_bytes(content)
     node.has_damage = True
 
 
@@ -94,45 +93,18 @@ def test_the_damaged_node_is_named_and_mended(tmp_path, world):
         moves_by_itself(group, world)
 
 
-def upgrade(node, damage=lambda node: None):
-    assert node.terminate() == 0
-    damage(node)
-    node.program = noctua.NOCTUAD
-    node.start()
-
-
-@pytest.mark.old_release
-def test_a_released_snapshot_without_a_checksum_never_reaches_dns(tmp_path, world, receiver, monkeypatch):
-    with contextlib.ExitStack() as stack:
-        with monkeypatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad(RELEASE))
-            group = stack.enter_context(running_group(tmp_path / "group", world, threshold=64))
-        # A released leader halts automation when it sees the difference, and the usual check forbids a halt.
-        monkeypatch.setattr(group, "check", lambda: None)
-        group.wait_for_level(3)
-        group.apply_spec(extra=notify(receiver))
-        group.adopt()
-        node = group.nodes["n3"]
-        fill_the_log(group, node)
-        upgrade(node, flip_the_address)
-        led = len(node.logged("leadership", leads=True))
-
-        def is_found_out():
-            group.ctl("transfer-leader", "n3", check=False, nodes=["n1", "n2"])
-            return node.logged("state_damaged")
-
-        noctua.wait_until(is_found_out, 30, "n3 is elected, and finds its damage")
-        assert len(node.logged("leadership", leads=True)) == led
-        group.wait_for_leader(besides=["n3"])
-        noctua.wait_until(lambda: node.get(f"/services/nocturnal/regions/{EAST}/active")[0] == 503, 10, "no answers")
-
-        for name in ("n1", "n2"):
-            upgrade(group.nodes[name])
-            noctua.wait_until(group.nodes[name].is_ready, 30, f"{name} is back")
-        node.wait_for_log("state_replaced")
-        group.wait_for_level()
-        assert noctua.wait_until(lambda: named(group), 20, "the history names the node") == {"n3"}
-        group.ctl("resume-automation", "--reason", "n3 is mended", check=False)
+def test_a_released_snapshot_without_a_checksum_never_reaches_dns(own_network, tmp_path):
+    """The damaged node starts last: beside only one other node, it would halt automation, as neither has a majority."""
+    with recorded.stopped_group(RELEASE, tmp_path) as scene:
+        group, world, node = scene.group, scene.world, scene.group.nodes["n1"]
+        flip_the_address(node)
+        for name in ("n2", "n3"):
+            group.nodes[name].start()
+        group.wait_for_leader()
+        node.start().wait_for_log("state_replaced")
+        assert noctua.wait_until(lambda: named(group), 20, "the history names the node") == {"n1"}
         hand_the_lead_to(group, node)
-        moves_by_itself(group, world)
-        noctua.wait_until(lambda: receiver.bodies("/hook"), 20, "the mended node's message goes to the right URL")
+        assert group.wait_for_end()["result"] == "done"
+        recorded.switch_over(group, "nocturnal", WEST, "--wait", "60")
+        assert world.dig() == [RIGHT]
+        group.check()

@@ -11,7 +11,6 @@ import time
 import manual
 import noctua
 import pytest
-import released
 from conftest import serve
 from links import Network
 from noctua import ADDRESSES, wait_until
@@ -248,41 +247,6 @@ def test_large_epochs_go_on_and_an_older_backup_can_join_them(tmp_path, world):
         first = restore_and_adopt("small", "--large-epochs")
         group.ctl("backup", tmp_path / "large")
         assert began_ms < first < restore_and_adopt("large") < restore_and_adopt("small", "--large-epochs") < 2**53
-
-
-@pytest.mark.old_release
-def test_the_feature_level_waits_while_it_would_give_a_service_up(tmp_path, world, monkeypatch):
-    """Under 0.5.0, somebody adopted the service from a backup, and threw that machine away."""
-    def warnings():
-        return " ".join(group.ask("nodes")["warnings"])
-
-    with contextlib.ExitStack() as stack:
-        with monkeypatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.named("0.5.0")))
-            patch.setattr(noctua.Group.wait_for_level, "__defaults__", (4,))
-            group = stack.enter_context(started(tmp_path, world, [EAST], inspect="500ms"))
-        real = group.nodes["n1"]
-        serve(group, text=group.spec_text(extra=LEASE).replace("regions:\n", f"regions:\n  {WEST}: {{}}\n"))
-        group.ctl("backup", tmp_path / "backup")
-        with restored_elsewhere(tmp_path, world, tmp_path / "backup") as other:
-            adopt_all(other)
-            other.wait_for_end()
-
-        real.terminate()
-        fault = world.fault(kind="error", operation="list", code="AccessDenied", status=403, count=0)
-        real.program = noctua.NOCTUAD
-        wait_until(real.start().is_ready, 30, "the node is upgraded")
-        assert "hasn't read the fences of nocturnal" in warnings()
-        world.remove_fault(fault)
-        wait_until(lambda: "a newer group has written a fence of nocturnal" in warnings(), 30, "the fence is read")
-        assert group.ask("version")["feature_level"] == 4 and epoch_in(real, EAST) == 1
-        refused = group.ctl("adopt", "nocturnal", "--yes", check=False)
-        assert refused.returncode == 3 and "#an-upgrade-that-waits" in refused.stderr, refused
-
-        world.edit({"delete": {"Name": f"_noctua-nocturnal.{noctua.DOMAIN}.", "Type": "TXT"}})
-        group.wait_for_level()
-        group.adopt()
-        assert epoch_in(real, EAST) == 2 and warnings() == "" and not real.logged("state_event", kind="superseded")
 
 
 def test_records_that_are_newer_than_the_backup_get_no_advice_to_repair(tmp_path, world):

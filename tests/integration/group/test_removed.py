@@ -1,14 +1,13 @@
 """A node that was removed stays out, although its certificate is still valid."""
 
-import contextlib
 import shutil
 import subprocess
 import time
 
 import noctua
 import pytest
+import recorded
 import released
-from conftest import running_group
 from noctua import wait_until
 from test_members import join, newcomer, rows
 
@@ -28,23 +27,22 @@ def replace_n1(group):
 
 
 def restart_members(group, **settings):
-    """With this version, and without n1 in `peers`."""
+    """Without the removed node in `peers`."""
     for node in group.nodes.values():
         node.terminate()
         node.write_config(**settings)
-        node.program = noctua.NOCTUAD
         wait_until(node.start().is_ready, 30, f"{node.name} is back")
 
 
-def count_welcomes(group):
-    return sum(len(node.logged(event, peer="n1")) for node in group.nodes.values()
+def count_welcomes(group, retired):
+    return sum(len(node.logged(event, peer=retired.name)) for node in group.nodes.values()
                for event in ("peer_learned", "peer_link_up"))
 
 
 def assert_no_command_passes(group, retired):
     done = subprocess.run([noctua.NOCTUACTL, "--endpoints", retired.api, "--tls", group.user("alice"),
                            "--timeout", "2s", "alarm", "test", "n2"], capture_output=True, text=True, check=False)
-    assert "n1 has no link to n2" in done.stdout, done
+    assert f"{retired.name} has no link to n2" in done.stdout, done
 
 
 def test_a_removed_node_loses_its_links_and_its_name(bare_group):
@@ -58,7 +56,7 @@ def test_a_removed_node_loses_its_links_and_its_name(bare_group):
         assert_no_command_passes(group, retired)
         wait_until(lambda: "was removed from the group" in retired.status()["summary"], 30, "n1 says why it is alone")
         assert "Start the silent nodes" not in retired.status()["summary"]
-        welcomes = count_welcomes(group)
+        welcomes = count_welcomes(group, retired)
         restart_members(group)
 
         retired.terminate()
@@ -66,14 +64,14 @@ def test_a_removed_node_loses_its_links_and_its_name(bare_group):
         assert retired.daemon("join").returncode == 0
         retired.start()
         time.sleep(TWO_DIALS_S)
-        assert count_welcomes(group) == welcomes and "n1" not in rows(group)
+        assert count_welcomes(group, retired) == welcomes and "n1" not in rows(group)
 
         # Without a quorum, a node that has started knows of the removal only from its log.
         for node in group.nodes.values():
             node.kill()
         group.nodes["n2"].start()
         time.sleep(TWO_DIALS_S)
-        assert count_welcomes(group) == welcomes
+        assert count_welcomes(group, retired) == welcomes
         group.nodes["n3"].start(), group.nodes["n4"].start()
         group.wait_for_everybody()
         done = group.ctl("nodes", "add", "n1", check=False)
@@ -82,24 +80,22 @@ def test_a_removed_node_loses_its_links_and_its_name(bare_group):
         retired.kill()
 
 
-@pytest.mark.old_release
-def test_a_node_that_a_release_has_removed_stays_out(tmp_path, world, monkeypatch):
-    """That release kept no list of removed names."""
-    with contextlib.ExitStack() as stack:
-        with monkeypatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.named("0.6.0")))
-            group = stack.enter_context(running_group(tmp_path / "group", world, threshold=64))
-            group.wait_for_level(5)
-            retired = replace_n1(group)
-        stack.callback(retired.kill)
-        retired.terminate()
-        restart_members(group, threshold=64)
-        group.wait_for_level()
-        welcomes = count_welcomes(group)
-
-        retired.program = noctua.NOCTUAD
-        retired.start()
-        restart_members(group, threshold=64)
-        time.sleep(TWO_DIALS_S)
-        assert count_welcomes(group) == welcomes and "n1" not in rows(group)
-        assert_no_command_passes(group, retired)
+def test_a_node_that_a_release_has_removed_stays_out(own_network, tmp_path):
+    """That release kept no list of removed names. Its recording has the data of n4, which it has removed."""
+    release = released.named("0.6.0")
+    with recorded.stopped_group(release, tmp_path) as scene:
+        group = scene.group
+        group.start().wait_for_level()
+        retired = newcomer(group)
+        retired.peer_port = recorded.FIRST_NODE_PORT + 3
+        retired.write_config()
+        del group.nodes["n4"]
+        recorded.copy_data(release, retired)
+        try:
+            wait_until(retired.start().status, 20, "n4 runs")
+            restart_members(group, **recorded.SETTINGS)
+            time.sleep(TWO_DIALS_S)
+            assert count_welcomes(group, retired) == 0 and "n4" not in rows(group)
+            assert_no_command_passes(group, retired)
+        finally:
+            retired.kill()

@@ -1,15 +1,13 @@
-"""Rolling upgrades under load: from each release to this version, and from this one to
+"""Rolling upgrades under load: from the last release to this version, and from this one to
 `noctuad-next`, which plays a version with a higher feature level: from there on a veto or pause needs
 a reason of eight characters. Nodes of both versions apply the same log; were a rule to hold before all
 of them know it, their states would differ."""
 
 import contextlib
 import http.client
-import json
 import re
 import threading
 import time
-from datetime import datetime
 
 import invariants
 import mongod
@@ -18,7 +16,6 @@ import pytest
 import released
 from conftest import running_group
 from test_mongo_move import FIVE, knows_all, section
-from test_runbooks import install
 
 HOME = "us-east-1"
 OTHER = "us-west-2"
@@ -207,100 +204,47 @@ def test_rolling_upgrade(bare_group, world):
     noctua.wait_until(lambda: ready(old), 30, "the new one runs again")
 
 
-def is_refused(group, spec, status, *words):
-    """What an old node can't read never gets into the log, whoever leads."""
-    for how in (["--dry-run"], []):
-        done = group.ctl("spec", "apply", spec, *how, check=False)
-        assert done.returncode == status and all(w in done.stderr for w in words), done
-
-
-@pytest.fixture(params=released.EACH)
-def release(request):
-    return request.param
-
-
 @contextlib.contextmanager
-def running_release(release, directory, world, **config):
-    """A group of that release, from its first byte on; its snapshots come soon."""
+def running_release(directory, world, **config):
+    """A group of the last release, from its first byte on; its snapshots come soon."""
     with contextlib.ExitStack() as stack:
         with pytest.MonkeyPatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad(release))
+            patch.setattr(noctua, "NOCTUAD", released.noctuad())
             group = stack.enter_context(running_group(directory, world, threshold=64, **config))
+        group.wait_for_level(released.LEVEL)
         yield group
 
 
 @pytest.fixture
-def released_group(release, tmp_path, world):
-    with running_release(release, tmp_path / "group", world) as group:
+def released_group(tmp_path, world):
+    with running_release(tmp_path / "group", world) as group:
         yield group
 
 
-def beyond(release):
-    """A change of the spec that releases before 0.5.0 can't read: the old and the new text, and how this version and
-    the release name the change."""
-    if release.name == "0.4.0.3":
-        return "timeout: 150ms", "timeout: 200ms", "isn't shorter than its `interval`", "timeout"
-    return "expect: 200", "expect: 200\n        errors: 50% in 2m", "`services.nocturnal.checks.api.errors`", "'errors'"
-
-
-DATABASES = """    databases: {ledger: {program: patroni status}}
-    before_switch: promote
-    runbooks: {promote: [{run: patroni promote}]}
-"""
-
-
-def check_limits_of(group, release, backup):
-    """n1 leads, and only n2 runs the release. Changes the spec's file, but applies nothing. n2 leads afterwards."""
-    spec = group.directory / "spec.yaml"
-    old, new, ours, theirs = beyond(release)
-    spec.write_text(spec.read_text().replace(old, new, 1))
-    if release.name in ("0.6.0.5", "0.7.0.6"):  # they can read that change
-        group.ctl("spec", "apply", spec, "--dry-run")
-        lead(group, "n2")
-        group.ctl("spec", "apply", spec, "--dry-run")
-        group.ctl("backup", backup)
-        return
-    if release.name == "0.5.0.4":  # it can read that change, and makes backups
-        watched = spec.with_name("watched.yaml")
-        watched.write_text(spec.read_text().replace("    mongo:\n", f"{DATABASES}    mongo:\n", 1))
-        group.ctl("spec", "apply", spec, "--dry-run")
-        is_refused(group, watched, 3, "`services.nocturnal.databases` needs a newer version on n2 (")
-        lead(group, "n2")
-        group.ctl("spec", "apply", spec, "--dry-run")
-        is_refused(group, watched, 2, "the leader n2 can't read this spec", "'databases'")
-        group.ctl("backup", backup)
-        assert "too old for --take-back" in group.ctl("adopt", "--all", "--take-back", check=False).stderr
-        return
-    is_refused(group, spec, 3, f"{ours} needs a newer version on n2 (")
-    lead(group, "n2")
-    is_refused(group, spec, 2, "the leader n2 can't read this spec", theirs)
-    assert "too old for backups" in group.ctl("backup", backup, check=False).stderr
-
-
 @pytest.mark.slow
-def test_from_a_release(release, released_group, tmp_path, world):
+def test_from_the_last_release(released_group, tmp_path, world):
     """With a replica set, and moves that leaders of both versions carry out."""
     group = released_group
     with mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set:
         two_services(group, extra=section(replica_set))
         noctua.wait_until(lambda: knows_all(group), 40, "the set is known")
-        before = {level(n) for n in group.nodes.values()}
         with Load(group) as load:
             load.goes_on()
             restart(group, "n1", noctua.NOCTUAD)
             lead(group, "n2")
             move(group, load, OTHER)
             # It may still be taken back, with what it has written meanwhile.
-            restart(group, "n1", released.noctuad(release))
+            restart(group, "n1", released.noctuad())
             load.goes_on()
             restart(group, "n1", noctua.NOCTUAD)
             restart(group, "n3", noctua.NOCTUAD)
             lead(group, "n1")
             move(group, load, HOME)
-            assert {level(n) for n in group.nodes.values()} == before
-            tried = group.ctl("capacity", "nocturnal", "--try", "--dry-run", check=False)
-            assert ("feature level" in tried.stderr) == (before != {6}), "level 6 has brought the tries"
-            check_limits_of(group, release, tmp_path / "backup")
+            assert {level(n) for n in group.nodes.values()} == {released.LEVEL}
+            for leader in ("n1", "n2"):  # this version's client, and a leader of each version
+                lead(group, leader)
+                group.ctl("spec", "apply", group.directory / "spec.yaml", "--dry-run")
+                group.ctl("backup", tmp_path / f"backup-{leader}")
             restart(group, "n2", noctua.NOCTUAD)
             noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {THIS}, 30, "level")
             group.ctl("spec", "apply", group.directory / "spec.yaml")
@@ -313,82 +257,15 @@ def test_from_a_release(release, released_group, tmp_path, world):
         assert world.dig() == [noctua.ADDRESSES[OTHER]]
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("release", released.EACH[1:2])
-def test_an_old_spec_from_a_released_node_is_marked(released_group):
-    """Of feature level 2. Only the reply's flag says that such a node answers without the leader."""
-    group = released_group
-    group.apply_spec()
-    survivor = group.wait_for_leader()
-    for node in group.nodes.values():
-        if node is not survivor:
-            node.kill()
-    done = group.ctl("spec", "get", "-o", "json", "--timeout", "3s", nodes=[survivor.name], stale=True)
-    assert json.loads(done.stdout).get("stale") is True, done
-    assert "may be out of date" in done.stderr
-
-
-RUNBOOKS = """    runbooks:
-      backup: {every: 1m, counts_as: backup, steps: [{run: restore.sh backup}]}
-      restore: [{run: restore.sh restore, timeout: 30m}]
-      careful: [{approve: May it go on?}, {run: restore.sh careful}]
-"""
-
-
-@pytest.mark.slow
-def test_runs_and_schedules_outlast_an_upgrade(tmp_path, world):
-    """The last release starts a program, asks a person and makes one minute's backup. This version
-    ends both runs and makes the next minute's backup. The service moves under both."""
-    def backups():
-        return [r for r in group.ask("runs")["runs"] if r["runbook"] == "backup"]
-
-    def backups_beyond(count):
-        def each_ran_once():
-            runs = backups()
-            starts = [line for line in began() if line.startswith("backup")]
-            return len(starts) == len(runs) > count and {r["phase"] for r in runs} == {"done"} and runs
-        return each_ran_once
-
-    def phase(runbook):
-        return next(r["phase"] for r in group.ask("runs")["runs"] if r["runbook"] == runbook)
-
-    with contextlib.ExitStack() as stack:
-        group = stack.enter_context(running_release(released.LAST, tmp_path / "group", world,
-                                                    more=f"programs: {tmp_path}/group/programs"))
-        go_on = tmp_path / "go-on"
-        stack.callback(go_on.touch)
-        began = install(group, f'[ "$1" != restore ] || until [ -e {go_on} ]; do sleep 0.2; done')
-        group.wait_for_level(2)
-        lead(group, "n2")
-        two_services(group, extra=RUNBOOKS)
-        restart(group, "n1", noctua.NOCTUAD)
-        # Moves and restarts come right after a backup: a move makes an open run ask a person, and the
-        # release loses a program whose leader restarts as the step begins.
-        before = len(noctua.wait_until(backups_beyond(len(backups())), 90, "the release's backup"))
-        with Load(group) as load:
-            move(group, load, OTHER)
-            group.ctl("run", "nocturnal", "restore", "--yes")
-            group.ctl("run", "nocturnal", "careful", "--yes")
-            noctua.wait_until(lambda: any(line.startswith("restore") for line in began()), 30, "it began")
-            lead(group, "n1")
-            restart(group, "n2", noctua.NOCTUAD)
-            restart(group, "n3", noctua.NOCTUAD)
-            group.wait_for_level()
-            noctua.wait_until(lambda: load.polls > 100, 30, "the endpoints were polled")
-        load.check()
-
-        assert phase("restore") == "running"
-        go_on.touch()
-        careful = next(r for r in group.ask("runs")["runs"] if r["runbook"] == "careful")
-        group.ctl("runs", "approve", careful["number"])
-        noctua.wait_until(lambda: phase("restore") == phase("careful") == "done", 60, "both runs end")
-        runs = noctua.wait_until(backups_beyond(before), 90, "this version's backup")
-        minutes = sorted(int(datetime.fromisoformat(r["began_at"]).timestamp()) // 60 for r in runs)
-        assert minutes == list(range(minutes[0], minutes[0] + len(runs))), runs
-        assert sorted(line.split()[0] for line in began() if not line.startswith("backup")) == [
-            "careful", "restore"]
-        move(group, load, HOME)
-        assert world.dig() == [noctua.ADDRESSES[HOME]]
+def test_a_new_group_does_not_wait_for_a_late_node(tmp_path, world):
+    group = noctua.Group(tmp_path / "group", world).make()
+    try:
+        group.nodes["n1"].start(), group.nodes["n2"].start()
+        group.wait_for_leader()
+        assert group.ask("version", nodes=["n1", "n2"])["feature_level"] == THIS
+    finally:
+        complaints = group.end()
+    assert not complaints
 
 
 def numbers(proto):

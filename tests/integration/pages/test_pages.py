@@ -1,13 +1,11 @@
 """What is paged about services, and what isn't (the list: docs/reference/alarms.md)."""
 
-import contextlib
 import json
 import signal
 
 import noctua
 import pytest
-import released
-from conftest import running_group, serve
+from conftest import serve
 
 HOME = "us-east-1"
 OTHER = "us-west-2"
@@ -213,38 +211,6 @@ def test_a_region_takes_many_services(group, world, receiver):
         group.ctl("approve", name, "--to", OTHER)
     noctua.wait_until(lambda: "s0" in asking() and asking()[together]["action"] == "resolve", 60, "s0 is left")
     assert asking()["s0"]["action"] == "trigger"
-
-
-@pytest.mark.slow
-@pytest.mark.old_release
-def test_an_upgrade_takes_the_old_keys_back(tmp_path, world, receiver, monkeypatch):
-    def prepare(group):
-        for node in group.nodes.values():
-            with open(node.config, "a", encoding="utf-8") as config:
-                config.write(f"alarm: {{url: {receiver.url}/hook}}\n")
-
-    old = ["test/approval_wanted", "test/foreign_change", "test/suspect"]
-
-    def last_actions():
-        return [receiver.actions("/hook", key)[-1:] for key in old]
-
-    with contextlib.ExitStack() as stack:
-        with monkeypatch.context() as patch:
-            patch.setattr(noctua, "NOCTUAD", released.noctuad(released.ALL[1]))  # the last with the old keys
-            group = stack.enter_context(running_group(tmp_path / "group", world, prepare, inspect="200ms"))
-        serve(group, mode="advise")
-        world.region(HOME, "refuse")
-        noctua.wait_until(lambda: last_actions()[0] == ["trigger"], 30, "the old version asks")
-        world.edit({"set": {"Name": f"{noctua.DOMAIN}.", "Type": "A", "TTL": 60, "Values": ["198.51.100.7"]}})
-        noctua.wait_until(lambda: last_actions()[1] == ["trigger"], 30, "the old version pages")
-        for node in [*group.followers(), group.wait_for_leader()]:
-            assert node.terminate() == 0
-            node.program = noctua.NOCTUAD
-            node.start()
-            group.wait_for_leader()
-        wait_for(receiver, "approval_wanted")
-        wait_for(receiver, "foreign_change")
-        noctua.wait_until(lambda: last_actions() == [["resolve"]] * len(old), 30, "the old keys are closed")
 
 
 @pytest.mark.slow

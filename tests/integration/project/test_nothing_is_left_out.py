@@ -45,14 +45,13 @@ def release_commands():
 
 @pytest.mark.slow
 def test_every_integration_test_is_run():
-    """CI, or the stage `rare` or `releases`, runs each test that needs no real mongod. Of the others, the stage `real`
-    runs those that are marked `real`."""
+    """CI or the stage `rare` runs each test that needs no real mongod. Of the others, the stage `real` runs
+    those that are marked `real`."""
     def simulated(tests):
         return functions(test for test in tests if not NO_MONGOD.search(test))
 
     everything = collect("tests/integration", NOCTUA_MONGO="all")
-    parts = {part: collect("tests/integration", NOCTUA_TESTS=part)
-             for part in ("once", "rest", "rare", "releases", "real")}
+    parts = {part: collect("tests/integration", NOCTUA_TESTS=part) for part in ("once", "rest", "rare", "real")}
     assert all(f"NOCTUA_TESTS={part} " in RUNNER for part in parts)
     in_stages = functions(parts.pop("real")).union(*map(simulated, parts.values()))
     assert simulated(everything) - in_stages == set()

@@ -31,18 +31,17 @@ def commands(noctuactl, noctuad):
     return found
 
 
-def paths(release):
-    """As the release's manual lists them, with S for a service and R for a region. The release's table of routes
+def paths():
+    """As the last release's manual lists them, with S for a service and R for a region. Its table of routes
     shows whether the manual has forgotten one."""
     def lines(pattern, *files):
-        return output_of("git", "-C", noctua.ROOT, "grep", "-h", "-E", pattern, released.commit_of(release), "--",
-                         *files)
+        return output_of("git", "-C", noctua.ROOT, "grep", "-h", "-E", pattern, released.last_commit(), "--", *files)
 
-    listed = re.findall(r"^\| `(/.*?)`", lines(r"^\| `/", "*/endpoints.md", "*/http.md"), re.M)
-    source = lines("", "coordinator/api/http_routes.h", "coordinator/endpoints/paths.h")
+    listed = re.findall(r"^\| `(/.*?)`", lines(r"^\| `/", "*/http.md"), re.M)
+    source = lines("", "coordinator/endpoints/paths.h")
     header = source.partition("#define HTTP_ROUTE_TABLE")[2].partition("\n\n")[0]
     routes = set(re.findall(r'"(\w+)"', header))
     assert "active" in routes, f"the table of routes has a new form: {header}"
     forgotten = routes - {"page", "other"} - {segment for path in listed for segment in path.split("/")}
-    assert not forgotten, f"the manual of {release.name} lists no path for {forgotten}"
-    return sorted({*listed, "/"} if "page" in routes else listed)
+    assert not forgotten, f"the manual of {released.LAST.name} lists no path for {forgotten}"
+    return sorted({*listed, "/"})

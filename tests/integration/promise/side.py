@@ -30,8 +30,7 @@ OTHER_SERVICES = """  jobs:
     home: us-east-1
     targets: [us-west-2]
     checks: {{port: {{url: "tcp://{always_up}", interval: 2s, timeout: 1900ms}}}}
-{mongo}"""
-SINCE_LEVEL_2 = """    capacity:
+{mongo}    capacity:
       app: {{kubernetes: {{cluster: eks/nocturnal, namespace: shop, deployment: app}}, standby: 2}}
     runbooks: {{careful: [{{approve: May it go on?}}]}}
 notify:
@@ -40,11 +39,9 @@ notify:
 
 
 class Side:
-    def __init__(self, version, directory, spec_level):
-        """Both sides get the spec that the older one, of `spec_level`, can read."""
+    def __init__(self, version, directory):
         self.version = version
         self.directory = directory
-        self.spec_level = spec_level
         self.names = {"spec": directory / "spec.yaml", "active": EAST, "standby": WEST, "run": 1}
         self.timeout = TIMEOUT
         self.stale_alarms = set()
@@ -71,9 +68,8 @@ class Side:
 
     def write_spec(self, confirm):
         always_up = self.world.addresses["control"]
-        extra = OTHER_SERVICES.format(always_up=always_up, mongo=section(self.replica_set, interval_ms=2000))
-        if self.spec_level >= 2:
-            extra += SINCE_LEVEL_2.format(receiver=self.receiver.url)
+        extra = OTHER_SERVICES.format(always_up=always_up, mongo=section(self.replica_set, interval_ms=2000),
+                                      receiver=self.receiver.url)
         text = self.group.spec_text(confirm=confirm, extra=extra)
         self.names["spec"].write_text(text.replace("interval: 200ms", "interval: 1s").replace("150ms", "900ms"))
 

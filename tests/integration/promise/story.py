@@ -20,6 +20,7 @@ Loss = namedtuple("Loss", "stage source fact")
 SETTLES_WITHIN_S = 25 * noctua.PATIENCE
 LONG_CONFIRM = f"{round(10 * noctua.PATIENCE)}m"  # outlasts the story: no countdown ends, and no move is undone
 SERVICES = ("nocturnal", "jobs", "shop")
+STAGES = ("calm", "countdown", "waiting_for_dns", "blocked", "no_quorum", "recovery")
 
 
 def in_parallel(function, arguments, workers):
@@ -28,13 +29,13 @@ def in_parallel(function, arguments, workers):
 
 
 class Story:
-    def __init__(self, release, old, new, directory, is_corrected):
-        """`old` is the Version of `release`. The story doesn't wait for a loss that `is_corrected` accepts to go."""
-        self.sides = [Side(old, directory / "old", old.level), Side(new, directory / "new", old.level)]
+    def __init__(self, old, new, directory, is_corrected):
+        """`old` and `new` are Versions. The story doesn't wait for a loss that `is_corrected` accepts to go."""
+        self.sides = [Side(old, directory / "old"), Side(new, directory / "new")]
         self.offered = offered.commands(old.noctuactl, old.noctuad)
         self.now_offered = offered.commands(new.noctuactl, new.noctuad)
         self.known = self.offered | self.now_offered
-        self.paths = offered.paths(release)
+        self.paths = offered.paths()
         self.is_corrected = is_corrected
         self.stage = None
         self.has_quorum = True
@@ -118,9 +119,6 @@ class Story:
         assert (command, "exits with 0") in old & new, (old, new)
         self.losses |= {Loss(self.stage, source, fact) for source, fact in old - new if not facts.is_type(fact)}
 
-    def offers(self, command):
-        return script.is_offered(command, self.offered, self.known)
-
     def wait_for(self, condition, what):
         self.on_both(lambda side: noctua.wait_until(lambda: condition(side), 60, f"{side.directory.name}: {what}"))
 
@@ -138,10 +136,8 @@ class Story:
         for service in SERVICES:
             self.act(f"noctuactl adopt {service} --yes --wait 60")
             self.on_both(lambda side: side.group.wait_for_health(60, service))
-        start_run = "noctuactl run shop careful --yes"
-        if self.offers(start_run):
-            self.act(start_run)
-            self.on_both(note_run)
+        self.act("noctuactl run shop careful --yes")
+        self.on_both(note_run)
         self.compare()
 
     def countdown(self):
@@ -158,9 +154,8 @@ class Story:
         self.on_both(lambda side: side.group.wait_for_active(WEST, 60))
         self.on_both(lambda side: side.names.update(active=WEST, standby=EAST))
         self.compare("moving")
-        if self.sides[0].version.level > 1:  # release 0.3.0 has no alarm for a step that only waits
-            self.wait_for(lambda side: side.has_alarm("move_stopped"), "the alarm move_stopped")
-            self.settle([Side.alarms], 1)
+        self.wait_for(lambda side: side.has_alarm("move_stopped"), "the alarm move_stopped")
+        self.settle([Side.alarms], 1)
 
     def blocked(self):
         self.on_both(lambda side: side.world.remove_fault(side.world.faults()[0]["id"]))
@@ -176,28 +171,22 @@ class Story:
         self.compare("no_quorum", nodes=[LEADER])
 
     def recovery(self):
-        """A release without `noctuad recover` can only get its nodes back."""
         self.has_quorum = True
         self.on_both(lambda side: side.world.region(f"{WEST}/http", "up"))
-        if not self.offers("noctuad recover"):
-            self.on_both(regain_quorum)
-            self.compare()
-            return
         self.on_both(lambda side: side.group.nodes[LEADER].terminate())
         self.act("noctuad recover --yes")
         self.on_both(start_alone)
         self.compare("recovered", nodes=[LEADER], once="noctuactl resume-automation --reason test")
 
-    def play(self):
+    def play(self, stages=STAGES):
         missing = script.forgotten(self.offered, self.known)
         assert not missing, f"script.py types none of these commands: {sorted(missing)}"
         self.compare_help()
         with self.sides[0].stack, self.sides[1].stack:
-            for stage in (self.calm, self.countdown, self.waiting_for_dns, self.blocked, self.no_quorum,
-                          self.recovery):
-                self.stage = stage.__name__
+            for stage in stages:
+                self.stage = stage
                 began = time.monotonic()
-                stage()
+                getattr(self, stage)()
                 print(f"{self.stage}: {time.monotonic() - began:.0f} s")
         return set(itertools.filterfalse(self.is_chance, self.losses))
 
@@ -219,11 +208,6 @@ def lose_quorum(side):
     # open when they were killed is chance.
     side.stale_alarms = {"suspect", "blocked"}
     noctua.wait_until(lambda: not side.group.nodes[LEADER].is_ready(), 60, "the survivor misses the quorum")
-
-
-def regain_quorum(side):
-    side.group.revive()
-    side.group.wait_for_health(60)
 
 
 def start_alone(side):
