@@ -33,6 +33,20 @@ static void say_silent_nodes(const struct facts *facts, const char *before, char
     }
 }
 
+/* A node that refuses a link, or was refused one, runs already. */
+static void say_how_to_regain_quorum(const struct facts *facts, char *text) {
+    uint32_t silent = facts_silent_nodes(facts);
+    uint32_t refused = silent & facts->refused_links;
+    if (refused != 0) {
+        concern_say(text, ". The link to %s is refused, and `%s` says why",
+                    NODES_OF(facts->state, refused), ADVICE(nodes));
+    }
+    if (silent != refused) {
+        concern_say(text, ". Start the silent nodes: %s",
+                    NODES_OF(facts->state, silent & ~refused));
+    }
+}
+
 /* Ends both texts with the command that prints the emergency script. With several services, the
  * reader must choose one. */
 static void offer_script(const struct facts *facts, struct concern *concern) {
@@ -116,9 +130,9 @@ bool concern_no_quorum(const struct facts *facts, uint32_t group, struct concern
             ? ". Without a quorum, leases end, which stops their writers and workers"
             : "";
     concern_say(concern->text, "%s", leases);
-    say_silent_nodes(facts, ". Start the silent nodes: ", concern->text);
+    say_how_to_regain_quorum(facts, concern->text);
     concern_say(concern->sentence, "%s has no quorum, so nothing can move%s", facts->node, leases);
-    say_silent_nodes(facts, ". Start the silent nodes: ", concern->sentence);
+    say_how_to_regain_quorum(facts, concern->sentence);
     offer_script(facts, concern);
     return true;
 }

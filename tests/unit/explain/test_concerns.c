@@ -64,6 +64,21 @@ TEST(test_no_quorum, SHOWN) {
     assert_non_null(strstr(json_string_value(at("concerns.0.text")), "leases end"));
 }
 
+/* As when this node is the first of an old group to be upgraded. */
+TEST(test_a_node_whose_link_is_refused_need_not_be_started, SHOWN) {
+    struct facts facts;
+    scene_facts(&group, 0, &facts);
+    facts.leader_id = 0;
+    facts.links[1].up = false;
+    facts.links[2].up = false;
+    facts.refused_links = 1 << 1;
+    facts.quorum_contact_ms = facts.now_ms - 192000;
+    keep(document_status(&facts));
+    expect_text("summary", "n1 has no quorum, so nothing can move. The link to n2 is refused, and "
+                           "`noctuactl nodes` says why. Start the silent nodes: n3. If users can't "
+                           "wait: noctuactl plan nocturnal --shell");
+}
+
 TEST(test_approval, SHOWN) {
     set_mode(MODE_ADVISE);
     let_east_die(35000);
