@@ -127,7 +127,9 @@ DEAD_DESTINATION = {
     "edited-records-leave": Mutant(
         "while the destination is down, `dns` takes records away from a region to which somebody has pointed them",
         [SENT],
-        [("coordinator/executor/attempt.c", "!move_keeps_users_in(state, service, region)", "true")],
+        # The rule holds the step too, before the records are read.
+        [("coordinator/executor/attempt.c", "!move_keeps_users_in(state, service, region)", "true"),
+         (CORE + "rule/rows.def", "move->has_switched && lacks_only_dns(j, r),", "move->has_switched,")],
         options=("--staged", "edited-records", "--with", "third-region"),
     ),
     "records-pass-debts": Mutant(
@@ -206,7 +208,7 @@ MEMORY = {
         ["two-stores"],
         [(RUNBOOK, "(doubts ? from : 0)) & ~to;", "(doubts ? 0 : 0)) & ~to;"),
          (RUNBOOK, "        s->unfenced |= region_bit(from);\n", "")],
-        options=("--nights", "--with", "before-switch"),
+        options=("--nights",),
     ),
     "runbook-ignores-pause": Mutant(
         "a pause doesn't hold a move between the steps of its runbook",
