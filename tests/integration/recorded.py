@@ -42,7 +42,7 @@ class Scene:
         self.group = noctua.Group(directory / "group", self.world)
         for number, node in enumerate(self.group.nodes.values()):
             node.peer_port = FIRST_NODE_PORT + number
-            node.wrapper = wrapper
+            node.wrapper, node.clock_is_true = wrapper, not wrapper
         self.group.make(**SETTINGS)
         if wrapper:
             self.group.issue_again(*wrapper)

@@ -249,6 +249,7 @@ def test_recover_shows_and_asks_before_it_changes_anything(node):
     assert "the group was recovered" in node.group.ctl("status").stdout
 
 
+@pytest.mark.slow
 @pytest.mark.sanitizers
 @pytest.mark.parametrize("release", released.ALL, ids=lambda release: release.name)
 def test_a_survivor_of_an_earlier_release_is_recovered(own_network, release, tmp_path, world):

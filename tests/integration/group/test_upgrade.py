@@ -1,7 +1,6 @@
-"""Rolling upgrades under load: from the last release to this version, and from this one to
-`noctuad-next`, which plays a version with a higher feature level: from there on a veto or pause needs
-a reason of eight characters. Nodes of both versions apply the same log; were a rule to hold before all
-of them know it, their states would differ."""
+"""Rolling upgrades under load, from this version to `noctuad-next`, which plays a version with a higher feature
+level: from there on a veto or pause needs a reason of eight characters. Nodes of both versions apply the same log;
+were a rule to hold before all of them know it, their states would differ."""
 
 import contextlib
 import http.client
@@ -10,12 +9,10 @@ import threading
 import time
 
 import invariants
-import mongod
 import noctua
 import pytest
 import released
 from conftest import running_group
-from test_mongo_move import FIVE, knows_all, section
 
 HOME = "us-east-1"
 OTHER = "us-west-2"
@@ -213,48 +210,6 @@ def running_release(directory, world, **config):
             group = stack.enter_context(running_group(directory, world, threshold=64, **config))
         group.wait_for_level(released.LEVEL)
         yield group
-
-
-@pytest.fixture
-def released_group(tmp_path, world):
-    with running_release(tmp_path / "group", world) as group:
-        yield group
-
-
-@pytest.mark.slow
-def test_from_the_last_release(released_group, tmp_path, world):
-    """With a replica set, and moves that leaders of both versions carry out."""
-    group = released_group
-    with mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set:
-        two_services(group, extra=section(replica_set))
-        noctua.wait_until(lambda: knows_all(group), 40, "the set is known")
-        with Load(group) as load:
-            load.goes_on()
-            restart(group, "n1", noctua.NOCTUAD)
-            lead(group, "n2")
-            move(group, load, OTHER)
-            # It may still be taken back, with what it has written meanwhile.
-            restart(group, "n1", released.noctuad())
-            load.goes_on()
-            restart(group, "n1", noctua.NOCTUAD)
-            restart(group, "n3", noctua.NOCTUAD)
-            lead(group, "n1")
-            move(group, load, HOME)
-            assert {level(n) for n in group.nodes.values()} == {released.LEVEL}
-            for leader in ("n1", "n2"):  # this version's client, and a leader of each version
-                lead(group, leader)
-                group.ctl("spec", "apply", group.directory / "spec.yaml", "--dry-run")
-                group.ctl("backup", tmp_path / f"backup-{leader}")
-            restart(group, "n2", noctua.NOCTUAD)
-            noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {THIS}, 30, "level")
-            group.ctl("spec", "apply", group.directory / "spec.yaml")
-            load.goes_on()
-            group.wait_for_health()
-            move(group, load, OTHER)
-        load.check()
-        # What the old version stored is there: here in the snapshots that all have loaded.
-        assert [m["to"] for m in group.ask("history", "nocturnal")["moves"]][:3] == [OTHER, HOME, OTHER]
-        assert world.dig() == [noctua.ADDRESSES[OTHER]]
 
 
 def test_a_new_group_does_not_wait_for_a_late_node(tmp_path, world):

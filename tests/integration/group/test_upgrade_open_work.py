@@ -1,4 +1,4 @@
-"""Moves, runs and schedules that the last release has begun go on under this version."""
+"""Commands, moves, runs and schedules go on while a group of the last release is upgraded."""
 
 import contextlib
 from datetime import datetime
@@ -6,12 +6,53 @@ from datetime import datetime
 import mongod
 import noctua
 import pytest
+import released
 from moving_set import EAST, FIVE, WEST, Writer, knows_all, region_of_primary, section, steps
 from test_runbooks import install
-from test_upgrade import (HOME, OTHER, Load, lead, move, released_group, restart, running_release,  # noqa: F401
-                          two_services)
+from test_upgrade import HOME, OTHER, Load, lead, level, move, restart, running_release, two_services
 
 pytestmark = pytest.mark.slow
+
+
+@pytest.fixture
+def released_group(tmp_path, world):
+    with running_release(tmp_path / "group", world) as group:
+        yield group
+
+
+def test_from_the_last_release(released_group, tmp_path, world):
+    """With a replica set, and moves that leaders of both versions carry out."""
+    group = released_group
+    with mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set:
+        two_services(group, extra=section(replica_set))
+        noctua.wait_until(lambda: knows_all(group), 40, "the set is known")
+        with Load(group) as load:
+            load.goes_on()
+            restart(group, "n1", noctua.NOCTUAD)
+            lead(group, "n2")
+            move(group, load, OTHER)
+            # It may still be taken back, with what it has written meanwhile.
+            restart(group, "n1", released.noctuad())
+            load.goes_on()
+            restart(group, "n1", noctua.NOCTUAD)
+            restart(group, "n3", noctua.NOCTUAD)
+            lead(group, "n1")
+            move(group, load, HOME)
+            assert {level(n) for n in group.nodes.values()} == {released.LEVEL}
+            for leader in ("n1", "n2"):  # this version's client, and a leader of each version
+                lead(group, leader)
+                group.ctl("spec", "apply", group.directory / "spec.yaml", "--dry-run")
+                group.ctl("backup", tmp_path / f"backup-{leader}")
+            restart(group, "n2", noctua.NOCTUAD)
+            noctua.wait_until(lambda: {level(n) for n in group.nodes.values()} == {noctua.FEATURE_LEVEL}, 30, "level")
+            group.ctl("spec", "apply", group.directory / "spec.yaml")
+            load.goes_on()
+            group.wait_for_health()
+            move(group, load, OTHER)
+        load.check()
+        # What the old version stored is there: here in the snapshots that all have loaded.
+        assert [m["to"] for m in group.ask("history", "nocturnal")["moves"]][:3] == [OTHER, HOME, OTHER]
+        assert world.dig() == [noctua.ADDRESSES[OTHER]]
 
 
 def hold_the_promotion(replica_set, world):
@@ -30,7 +71,7 @@ def hold_the_records(replica_set, world):
 
 
 @pytest.mark.parametrize("step, hold", [("promote", hold_the_promotion), ("dns", hold_the_records)])
-def test_an_open_move_outlasts_the_upgrade(released_group, tmp_path, world, step, hold):  # noqa: F811
+def test_an_open_move_outlasts_the_upgrade(released_group, tmp_path, world, step, hold):
     group = released_group
     with mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set:
         group.apply_spec(extra=section(replica_set, "      max_lag: 10m\n"))
