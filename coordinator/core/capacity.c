@@ -11,7 +11,7 @@
 #include "core/move.h"
 #include "core/policy.h"
 #include "core/restart_strategy.h"
-#include "core/level4_moves.h"
+#include "past/level4_moves.h"
 #include "core/tries.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {

@@ -1,6 +1,6 @@
 /* Decides from committed state which region may hold a service's lease. See core/lease.h. */
 #include "core/lease.h"
-#include "core/level4_moves.h"
+#include "past/level4_moves.h"
 
 #include <assert.h>
 

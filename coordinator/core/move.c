@@ -9,8 +9,8 @@
 #include "core/before_switch.h"
 #include "core/capacity.h"
 #include "core/debts.h"
-#include "core/level4_moves.h"
-#include "old_moves.h"
+#include "past/level4_moves.h"
+#include "past/old_moves.h"
 #include "plan_rules.h"
 
 /* --- how far a move has come --- */

@@ -13,7 +13,7 @@
 #include "core/lease.h"
 #include "core/move.h"
 #include "core/tries.h"
-#include "old_moves.h"
+#include "past/old_moves.h"
 #include "plan_rules.h"
 
 static uint64_t step_bit(uint32_t step) {

@@ -8,10 +8,10 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/debts.h"
-#include "old_moves.h"
+#include "past/old_moves.h"
 #include "plan_rules.h"
 #include "words.h"
-#include "core/level4_moves.h"
+#include "past/level4_moves.h"
 
 /* Returns true if `step` can never start, because a step that it depends on has failed for good. */
 static bool can_never_start(const struct execution *execution, uint32_t step) {

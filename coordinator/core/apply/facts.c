@@ -14,7 +14,7 @@
 #include "core/move.h"
 #include "plan_rules.h"
 #include "words.h"
-#include "core/level4_moves.h"
+#include "past/level4_moves.h"
 #include "core/rule_rows.h"
 
 void unsuspect(struct apply *a, uint32_t service, const char *why) {

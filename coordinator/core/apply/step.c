@@ -15,7 +15,7 @@
 #include "core/move.h"
 #include "core/pending.h"
 #include "plan_rules.h"
-#include "core/level4_moves.h"
+#include "past/level4_moves.h"
 
 /* Checks the fence in an INTENT entry, which begins a step. The leader has read that fence at the
  * step's target.

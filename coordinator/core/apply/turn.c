@@ -6,7 +6,7 @@
 
 #include "apply.h"
 #include "base/text.h"
-#include "core/level4_moves.h"
+#include "past/level4_moves.h"
 #include "core/move.h"
 #include "plan_rules.h"
 #include "words.h"

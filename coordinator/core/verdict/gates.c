@@ -9,7 +9,7 @@
 #include "apply/apply.h"
 #include "core/capacity.h"
 #include "core/clocks.h"
-#include "core/level4_moves.h"
+#include "past/level4_moves.h"
 #include "core/move.h"
 #include "core/rule.h"
 #include "core/service_databases.h"

@@ -6,9 +6,9 @@
 #include "apply/apply.h"
 #include "base/number.h"
 #include "base/text.h"
-#include "core/level4_moves.h"
+#include "past/level4_moves.h"
 #include "core/move.h"
-#include "old_moves.h"
+#include "past/old_moves.h"
 #include "plan_rules.h"
 #include "words.h"
 

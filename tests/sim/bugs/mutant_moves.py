@@ -4,7 +4,7 @@ from mutant import CORE, Mutant
 
 MOVE = CORE + "move.c"
 STANDING = CORE + "verdict/standing.c"
-RUNBOOK = CORE + "before_switch.c"
+RUNBOOK = CORE + "apply/before_switch.c"
 CONCERNS = "coordinator/explain/concerns/"
 
 SENT = "users are sent by the true health (38)"

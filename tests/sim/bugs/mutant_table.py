@@ -512,7 +512,7 @@ MUTANTS |= {
     "slot-again": Mutant(
         "a slot whose run has ended begins another one",
         ["each slot begins one run (29)"],
-        [(CORE + "run_slots.c", "c->choice != SLOT_NOTED && c->slot_ms <= record->slot_ms", "false"),
+        [(CORE + "apply/run_slots.c", "c->choice != SLOT_NOTED && c->slot_ms <= record->slot_ms", "false"),
          (CORE + "schedule.c", "(counts && slot_ms <= record->slot_ms)", "(counts && slot_ms < record->slot_ms)")],
         options=("--with", "runbooks"),
     ),

@@ -13,7 +13,7 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/pending.h"
-#include "apply/apply.h"
+#include "apply.h"
 #include "core/steady.h"
 #include "words.h"
 

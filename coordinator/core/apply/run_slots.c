@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "core/schedule.h"
-#include "apply/apply.h"
+#include "apply.h"
 #include "words.h"
 
 #define MISSED_MAX 1000 /* the most missed slots that one event counts */

@@ -1,7 +1,7 @@
 /* The rules for moves that were opened below feature level 4. They must never change, so that
  * entries that are already in the Raft log have the same effect whenever they are applied. See
  * old_moves.h. */
-#include "old_moves.h"
+#include "past/old_moves.h"
 
 #include "core/errors.h"
 #include "core/steady.h"

@@ -5,7 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "apply/apply.h"
+#include "apply.h"
 #include "base/text.h"
 #include "core/pending.h"
 #include "core/run_nodes.h"

@@ -1,7 +1,7 @@
 /* The rules for moves that were opened at feature level 4 (core/level4_moves.h). They must never
  * change, so that entries that are already in the Raft log have the same effect whenever they are
  * applied. */
-#include "core/level4_moves.h"
+#include "past/level4_moves.h"
 
 #include <assert.h>
 #include <string.h>
@@ -10,7 +10,7 @@
 #include "core/capacity.h"
 #include "core/debts.h"
 #include "core/errors.h"
-#include "old_moves.h"
+#include "past/old_moves.h"
 #include "plan_rules.h"
 #include "words.h"
 
