@@ -19,9 +19,6 @@
 #include "lines.h"
 #include "net/tls.h"
 
-#define RELEASE_OF_FLOOR "0.7.0"
-static_assert(FEATURE_LEVEL_FLOOR == 6, "name the release of the new floor");
-
 #define CERTIFICATE_WARNING_DAYS 21 /* people may not use noctuactl every week */
 #define LOOK_EVERY_MS 25
 #define RETRY_MS 100

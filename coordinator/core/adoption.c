@@ -9,7 +9,7 @@ bool incarnation_supersedes(const struct state *state, uint32_t service, uint64_
     const struct service *s = &state->services[service];
     bool is_wanted =
         s->adopted || service_is_to_be_adopted_again(s) || execution_is_open(&s->execution);
-    return state_has(state, FEATURE_SUCCESSORS) && is_wanted && incarnation <= JUMP_MAX &&
+    return is_wanted && incarnation <= JUMP_MAX &&
            incarnation > service_incarnation(state, service) && incarnation > s->successor;
 }
 

@@ -13,6 +13,7 @@
 #include "core/restart_strategy.h"
 #include "past/level4_moves.h"
 #include "core/tries.h"
+#include "past/past.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {
     assert(service < SERVICE_MAX);
@@ -52,9 +53,8 @@ static bool checks_skip_region(const struct spec_service *spec, uint32_t region)
 
 bool capacity_rests_cold(const struct state *state, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
-    return state_has(state, spec->mongo.used ? FEATURE_COLD_BESIDE_SETS : FEATURE_COLD_STANDBY) &&
-           scales_down_to_zero(spec) && spec_may_serve(&state->spec, service, region) &&
-           checks_skip_region(spec, region);
+    return !past_lacks_cold_standbys(state, spec) && scales_down_to_zero(spec) &&
+           spec_may_serve(&state->spec, service, region) && checks_skip_region(spec, region);
 }
 
 bool capacity_is_cold(const struct state *state, uint32_t service, uint32_t region) {
@@ -100,7 +100,7 @@ const char *capacity_objection(const struct state *state, uint32_t service) {
     if (execution->kind == EXECUTION_TRY) {
         return capacity_awaits_checks(state, service) ? CAPACITY_TRY_FAILS : NULL;
     }
-    if (!execution->is_ruled) {
+    if (past_is_old_move(execution)) {
         return level4_capacity_objection(state, service);
     }
     enum core_error error =
@@ -130,7 +130,7 @@ uint32_t capacity_still_raised(const struct service *service, uint32_t region) {
 
 bool capacity_may_continue(const struct state *state, uint32_t service, enum execution_kind kind,
                            uint32_t to) {
-    return state_has(state, FEATURE_LASTING_RAISE) && to == state->services[service].active &&
+    return !past_drops_raises(state) && to == state->services[service].active &&
            (kind == EXECUTION_REPAIR || kind == EXECUTION_READMIT || kind == EXECUTION_ADOPT);
 }
 
@@ -160,7 +160,7 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
     }
     if (raise.epoch == execution->epoch) {
         /* The stored numbers already include the copies that this execution asked for.
-         * capacity_forget_old_raises has stored them in s->raise. */
+         * The rise to feature level 3 (past/rise.c) has stored them in s->raise. */
         return raise;
     }
     if (execution->from != execution->to || s->released) {
@@ -181,22 +181,9 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
     return raise;
 }
 
-void capacity_forget_old_raises(struct state *state) {
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        struct service *service = &state->services[s];
-        if (!execution_is_open(&service->execution)) {
-            service->raise = capacity_last_raise(state, s);
-            memset(service->raise.asked, 0, sizeof service->raise.asked);
-        }
-    }
-}
-
 enum core_error apply_peak(struct apply *a) {
     const struct command_peak *c = &a->command->peak;
     struct state *state = a->state;
-    if (!state_has(state, FEATURE_CAPACITY)) {
-        return CORE_NOT_SUPPORTED;
-    }
     if (c->spec_index != state->spec_index) {
         return CORE_CHANGED;
     }

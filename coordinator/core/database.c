@@ -14,7 +14,6 @@ const char *database_role_text(enum database_role role) {
 
 void database_fit_to_level(const struct state *state, struct database_reading *reading) {
     constexpr size_t longest_obstacle_of_level_6 = 127;
-    reading->is_one_way &= state_has(state, FEATURE_ONE_WAY_DATABASES);
     if (!state_has(state, FEATURE_DATABASE_LIMITS)) {
         /* The promoting program refuses such a switchover by itself. */
         reading->obstacle[reading->blocks_only_switchovers ? 0 : longest_obstacle_of_level_6] =

@@ -118,9 +118,6 @@ void early_raise_eid(const struct state *state, uint32_t service, char eid[EID_S
 enum core_error apply_raise(struct apply *a) {
     const struct command_raise *c = &a->command->raise;
     struct state *state = a->state;
-    if (!state_has(state, FEATURE_EARLY_RAISE)) {
-        return CORE_NOT_SUPPORTED;
-    }
     if (c->service >= state->spec.service_count) {
         return CORE_NO_SERVICE;
     }

@@ -1,14 +1,17 @@
 /* Decides from committed state which region may hold a service's lease. See core/lease.h. */
 #include "core/lease.h"
 #include "past/level4_moves.h"
+#include "past/past.h"
 
 #include <assert.h>
 
 /* Whether the active region still gets its lease although a move is open. */
 static bool keeps_lease(const struct execution *execution) {
     const struct step *lease = execution_find_step(execution, STEP_LEASE);
-    return execution->is_ruled ? lease != NULL && lease->phase == STEP_WAITING
-                               : level4_keeps_lease(execution);
+    if (past_is_old_move(execution)) {
+        return level4_keeps_lease(execution);
+    }
+    return execution_is_move(execution) && lease != NULL && lease->phase == STEP_WAITING;
 }
 
 uint64_t lease_epoch(const struct service *service) {

@@ -198,9 +198,6 @@ static enum core_error apply_told_of_run(struct state *state, const struct comma
 enum core_error apply_told(struct apply *a) {
     const struct command_told *c = &a->command->told;
     struct state *state = a->state;
-    if (!state_has(state, c->run == 0 ? FEATURE_MOVE_MESSAGES : FEATURE_RUN_MESSAGES)) {
-        return CORE_NOT_SUPPORTED;
-    }
     uint32_t service = state_find_service(state, c->service);
     if (service == NONE_INDEX) {
         return CORE_NO_SERVICE;

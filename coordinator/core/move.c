@@ -1,6 +1,6 @@
 /* Implements core/move.h: how far a move has come, and what state_apply demands of its steps and of
  * its replacement, whatever the leader's rule says. Moves that were opened below feature level 5
- * follow level4_moves.c or old_moves.c instead. */
+ * follow past/level4_moves.c or past/old_moves.c instead. */
 #include "core/move.h"
 
 #include <assert.h>
@@ -11,6 +11,7 @@
 #include "core/debts.h"
 #include "past/level4_moves.h"
 #include "past/old_moves.h"
+#include "past/past.h"
 #include "plan_rules.h"
 
 /* --- how far a move has come --- */
@@ -109,7 +110,7 @@ static bool sends_users_to_down_region(const struct state *state, uint32_t servi
 enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind) {
     assert(service < SERVICE_MAX);
     const struct execution *execution = &state->services[service].execution;
-    if (!execution->is_ruled) {
+    if (past_is_old_move(execution)) {
         return execution->has_stages ? level4_hold_of(state, service, kind)
                                      : old_move_hold_of(state, service, kind);
     }
@@ -184,7 +185,7 @@ bool move_has_way_back(const struct service *service) {
 bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    if (!execution->is_ruled) {
+    if (past_is_old_move(execution)) {
         return level4_may_turn_to(state, service, region);
     }
     bool has_evidence = (execution->has_evidence && execution_is_open(execution)) ||
@@ -205,7 +206,7 @@ bool move_turn_only_ends(const struct service *service, uint32_t region) {
 
 uint32_t move_turn_destination(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    if (!s->execution.is_ruled) {
+    if (past_is_old_move(&s->execution)) {
         return level4_turn_destination(state, service);
     }
     bool is_due = s->ruling.epoch == s->execution.epoch && s->ruling.is_turn_due;
@@ -215,7 +216,7 @@ uint32_t move_turn_destination(const struct state *state, uint32_t service) {
 enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    if (!execution->is_ruled) {
+    if (past_is_old_move(execution)) {
         return level4_turn_gate(state, service, region);
     }
     if (move_turn_only_ends(s, region)) {
@@ -258,10 +259,11 @@ enum gate move_turn_gate(const struct state *state, uint32_t service, uint32_t r
 static bool gives_way_to_failover(const struct service *service, bool automatic) {
     const struct execution *execution = &service->execution;
     const struct step *force = execution_find_step(execution, STEP_FORCE);
-    if (!execution->is_ruled) {
+    if (past_is_old_move(execution)) {
         return level4_gives_way(service, automatic);
     }
-    if (debts_count(service) >= DEBT_MAX || (force != NULL && !step_is_ended(force->phase)) ||
+    if (!execution_is_move(execution) || debts_count(service) >= DEBT_MAX ||
+        (force != NULL && !step_is_ended(force->phase)) ||
         execution->phase == EXECUTION_CANCELLING) {
         return false;
     }

@@ -142,14 +142,6 @@ bool gate_applies(enum gate gate, const struct gate_reading *reading) {
     return reading->result != GATE_NOT_APPLICABLE && (!is_of_watched(gate) || reading->limit != 0);
 }
 
-void gates_copy_for_log(struct gate_reading to[GATE_COUNT],
-                        const struct gate_reading from[GATE_COUNT]) {
-    for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
-        bool is_empty = is_of_watched(gate) && !gate_applies(gate, &from[gate]);
-        to[gate] = is_empty ? (struct gate_reading){.limit = 0} : from[gate];
-    }
-}
-
 enum gate_unit gate_unit(enum gate gate) {
     return (unsigned)gate < GATE_COUNT ? gate_table[gate].unit : GATE_UNIT_NONE;
 }

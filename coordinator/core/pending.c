@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "core/before_switch.h"
 #include "core/move.h"
+#include "past/past.h"
 
 static bool new_steps_are_held(const struct state *state, const struct service *service) {
     const struct execution *execution = &service->execution;
@@ -148,7 +149,7 @@ bool step_is_of_set(const struct state *state, uint32_t service, uint32_t step) 
 
 bool state_holds_runs(const struct state *state, uint32_t service, bool run_moves) {
     const struct execution *execution = &state->services[service].execution;
-    bool holds = run_moves || !state_has(state, FEATURE_RUNS_PASS_DNS);
+    bool holds = run_moves || past_holds_runs_for_dns(state);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         enum step_target target = step_kinds[step->kind].target;
@@ -261,9 +262,9 @@ bool step_has_lost_to_debt(const struct state *state, uint32_t service, uint32_t
     const struct service *s = &state->services[service];
     const struct step *at = &s->execution.steps[step];
     struct fence there;
-    if (!state_has(state, FEATURE_FAILOVER_PASSES_DEBTS) || !step_is_latch(at) ||
-        at->phase != STEP_ATTEMPTED || s->execution.phase == EXECUTION_CANCELLING ||
-        text_equal(fence, at->fence_before) || !fence_parse(fence, state->cluster, &there)) {
+    if (past_loses_latch_to_debts(state) || !step_is_latch(at) || at->phase != STEP_ATTEMPTED ||
+        s->execution.phase == EXECUTION_CANCELLING || text_equal(fence, at->fence_before) ||
+        !fence_parse(fence, state->cluster, &there)) {
         return false;
     }
     char eid[EID_SIZE];

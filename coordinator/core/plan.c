@@ -13,7 +13,7 @@
 #include "core/lease.h"
 #include "core/move.h"
 #include "core/tries.h"
-#include "past/old_moves.h"
+#include "past/past.h"
 #include "plan_rules.h"
 
 static uint64_t step_bit(uint32_t step) {
@@ -167,8 +167,7 @@ static void add_traffic(const struct spec_service *spec, enum execution_kind kin
  * failover, only the steps that change DNS records wait for those debts. */
 static bool passes_zone_debts(const struct state *state, uint32_t service, enum execution_kind kind,
                               uint32_t to) {
-    return kind == EXECUTION_FAILOVER && (state_has(state, FEATURE_FAILOVER_PASSES_DEBTS) ||
-                                          old_move_passes_zone_debts(state, service, to));
+    return kind == EXECUTION_FAILOVER && !past_waits_for_zone_debts(state, service, to);
 }
 
 /* The plan's steps that settle debts, as three bitmasks. Every later step must wait for the steps

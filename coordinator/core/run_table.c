@@ -3,6 +3,7 @@
  * which runs are replaced first: a higher rank goes first, and rank 0 is never replaced. */
 #include "apply/apply.h"
 #include "base/text.h"
+#include "past/past.h"
 
 static bool is_same_runbook(const struct run *a, const struct run *b) {
     return text_equal(a->service, b->service) && text_equal(a->runbook, b->runbook);
@@ -56,7 +57,7 @@ static uint32_t find_run_to_replace(const struct state *state,
 
 uint32_t run_find_place(const struct state *state, const struct spec_runbook *runbook,
                         bool by_schedule) {
-    if (!state_has(state, FEATURE_RUNBOOK_DETAILS)) {
+    if (past_keeps_few_runs(state)) {
         return state->run_count < RUN_KEPT_MAX ? state->run_count
                                                : find_run_to_replace(state, rank_ended);
     }

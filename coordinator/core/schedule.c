@@ -8,6 +8,7 @@
 #include "apply/apply.h"
 #include "base/text.h"
 #include "core/clocks.h"
+#include "past/past.h"
 
 /* When the clocks are set back, they reach some slots (scheduled times) a second time. This
  * function returns false for the slot that began the last run (record->begun_ms), so that the slot
@@ -15,7 +16,7 @@
  * would not run at all until the clocks had caught up. */
 bool schedule_counts(const struct state *state, const struct runbook_record *record,
                      uint64_t slot_ms) {
-    if (!state_has(state, FEATURE_CALENDAR)) {
+    if (past_ignores_clocks_set_back(state)) {
         return record->slot_ms != 0 && record->slot_ms <= slot_ms + DAY_MS;
     }
     return record->slot_ms == slot_ms ||

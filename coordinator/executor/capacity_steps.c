@@ -356,7 +356,8 @@ static uint64_t time_seen_ms(struct task *task, uint32_t service) {
  * while a switchover waits for its replicas.
  *
  * from_ms and now_ms may come from different nodes' clocks. Even clocks that are considered right
- * may differ by up to TICK_IN_WINDOW_MS, so that much is subtracted from the second measurement. */
+ * may differ by up to RIGHT_CLOCKS_APART_MS, so that much is subtracted from the second
+ * measurement. */
 static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     const struct executor *executor = task->executor;
     const struct state *state = executor_state(executor);
@@ -382,8 +383,8 @@ static uint64_t time_waited_ms(struct task *task, uint32_t service) {
     if (!execution_is_preparing(execution) && state->time_ms < now_ms) {
         now_ms = state->time_ms;
     }
-    uint64_t least_ms = from_ms + own_ms + TICK_IN_WINDOW_MS;
-    return now_ms > least_ms ? now_ms - from_ms - TICK_IN_WINDOW_MS : own_ms;
+    uint64_t least_ms = from_ms + own_ms + RIGHT_CLOCKS_APART_MS;
+    return now_ms > least_ms ? now_ms - from_ms - RIGHT_CLOCKS_APART_MS : own_ms;
 }
 
 /* Returns true if the target can't be expected to start more replicas. That is so in two cases.

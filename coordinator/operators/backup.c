@@ -59,8 +59,7 @@ static struct kept_backup *take_backup(struct operator_request *request,
                      "the group has no spec, so there is nothing to back up");
         return NULL;
     }
-    if (facts->policy != NULL && facts->policy->states_differ &&
-        facts->policy->differing_node_id == 0) {
+    if (facts->policy != NULL && facts->policy->states_differ) {
         request_fail(request, EXIT_CODE_REFUSED, "STATES_DIFFER",
                      "the nodes hold different states, and no majority agrees, so a backup could "
                      "be damaged. Keep the earlier backups, and start the silent nodes");

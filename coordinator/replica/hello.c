@@ -16,10 +16,6 @@
 #include "base/text.h"
 #include "replica_private.h"
 
-/* The release that an older group must reach before it can upgrade node by node to this version. */
-#define RELEASE_OF_FLOOR "0.7.0"
-static_assert(FEATURE_LEVEL_FLOOR == 6, "name the release of the new floor");
-
 /* Whether this group was recovered, and the peer hasn't been added to it. */
 static bool is_outside_recovery(const struct replica *replica, uint64_t id) {
     return replica->state->recovery.index != 0 && replica->started &&

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "core/epoch.h"
+#include "core/recovery.h"
 #include "explain/words.h"
 
 #define NAMES_SIZE ((size_t)2 * NODE_MAX * (NAME_SIZE + 2))
@@ -117,14 +118,13 @@ static bool is_peer(const struct replica_options *options, const char *name) {
     return is;
 }
 
-/* Release 0.6.0 can't read a state of a later level, so it can't have recovered such a group. */
 void recover_warn_of_large_epochs(const struct recover_source *source) {
     const struct state *state = source->state;
     bool has_small_epoch = false;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         has_small_epoch = has_small_epoch || !epoch_is_large(state->services[s].epoch);
     }
-    if (has_small_epoch && !state_has(state, FEATURE_SMALL_EPOCHS)) {
+    if (has_small_epoch && recovery_may_have_made_large_epochs(state)) {
         (void)printf(
             "If Noctua 0.6.0 has recovered this group or taken a service back since then,\n"
             "your writers have seen epochs of 13 digits. Add --large-epochs to exceed them.\n");

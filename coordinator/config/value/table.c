@@ -128,7 +128,7 @@ static void read_value(const struct value_row *row, const struct yaml_node *node
 static void note_level(const struct value_table *table, const struct value_row *row,
                        struct spec_findings *findings) {
     if (!level_has(findings->newest_key_level, row->feature)) {
-        findings->newest_key_level = feature_first_level(row->feature);
+        findings->newest_key_level = row->feature;
         (void)snprintf(findings->newest_key, sizeof findings->newest_key, "`%s` of %s", row->key,
                        table->what);
     }

@@ -9,6 +9,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "past/past.h"
 
 struct event *event_add(struct apply *a, enum event_kind kind) {
     struct event *event = &a->state->events[a->state->event_count % EVENT_MAX];
@@ -143,6 +144,11 @@ static const struct {
 #undef X
 };
 
+static enum core_error apply_by_kind(struct apply *a) {
+    return past_refuses_entry(a->state, a->command) ? CORE_NOT_SUPPORTED
+                                                    : command_kinds[a->command->kind].apply(a);
+}
+
 enum role command_least_role(enum command_kind kind) {
     return (unsigned)kind < COMMAND_KIND_END ? command_kinds[kind].least_role : ROLE_NONE;
 }
@@ -223,7 +229,7 @@ static enum core_error apply_by_person(struct apply *a) {
         return error;
     }
     error = origin->role != ROLE_NODE && origin->role >= command_least_role(a->command->kind)
-                ? command_kinds[a->command->kind].apply(a)
+                ? apply_by_kind(a)
                 : CORE_ROLE;
     struct client *client = client_slot(a->state, origin->client_id);
     client->sequence = origin->sequence;
@@ -260,7 +266,7 @@ enum core_error state_apply(struct state *state, uint64_t index, const struct co
     } else if (command_is_by_person(command->kind)) {
         error = apply_by_person(&a);
     } else {
-        error = command_kinds[command->kind].apply(&a);
+        error = apply_by_kind(&a);
     }
     if (error == CORE_OK) {
         repairs_withdraw(&a);

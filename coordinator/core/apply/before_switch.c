@@ -15,6 +15,7 @@
 #include "core/pending.h"
 #include "apply.h"
 #include "core/steady.h"
+#include "past/past.h"
 #include "words.h"
 
 /* An election and an EXPIRE show a dead node within this time. */

@@ -15,6 +15,7 @@
 #include "core/errors.h"
 #include "core/move.h"
 #include "core/tries.h"
+#include "past/past.h"
 #include "plan_rules.h"
 #include "words.h"
 

@@ -9,6 +9,7 @@
 #include "core/capacity.h"
 #include "core/debts.h"
 #include "past/old_moves.h"
+#include "past/past.h"
 #include "plan_rules.h"
 #include "words.h"
 #include "past/level4_moves.h"

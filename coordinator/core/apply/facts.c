@@ -12,6 +12,7 @@
 #include "core/capacity.h"
 #include "core/errors.h"
 #include "core/move.h"
+#include "past/past.h"
 #include "plan_rules.h"
 #include "words.h"
 #include "past/level4_moves.h"
@@ -238,33 +239,12 @@ enum core_error apply_leader(struct apply *a) {
     return CORE_OK;
 }
 
-/* Called when the group reaches feature level 2. From that level on, only automatic moves start a
- * service's cooldown. So recompute the start of the cooldown (last_move_end_ms) from
- * recent_move_ms, which lists only automatic moves. */
-static void forget_moves_by_people(struct state *state) {
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        struct service *service = &state->services[s];
-        service->last_move_end_ms = 0;
-        for (uint32_t i = 0; i < RECENT_MOVE_MAX; i++) {
-            service->last_move_end_ms =
-                larger(service->last_move_end_ms, service->recent_move_ms[i]);
-        }
-    }
-}
-
 enum core_error apply_feature(struct apply *a) {
     uint32_t level = a->command->feature.level;
     if (level <= a->state->feature_level || level > FEATURE_LEVEL_NEWEST) {
         return CORE_NOT_SUPPORTED;
     }
-    if (!state_has(a->state, FEATURE_AUTOMATIC_COOLDOWN) &&
-        level_has(level, FEATURE_AUTOMATIC_COOLDOWN)) {
-        forget_moves_by_people(a->state);
-    }
-    if (!state_has(a->state, FEATURE_LASTING_RAISE) && level_has(level, FEATURE_LASTING_RAISE)) {
-        capacity_forget_old_raises(a->state);
-    }
-    a->state->feature_level = level;
+    past_raise_level(a->state, level);
     event_add(a, EVENT_FEATURE)->value = level;
     return CORE_OK;
 }
@@ -449,7 +429,7 @@ enum core_error apply_tick(struct apply *a) {
         if (state_has(state, FEATURE_WORSE_OUTAGES) && !was_dead && errors_became_death(state, s)) {
             outage_note_worse(a, s);
         }
-        if (!state->services[s].execution.is_ruled) {
+        if (past_is_old_move(&state->services[s].execution)) {
             level4_end_if_due(a, s);
         }
     }
@@ -597,9 +577,6 @@ void automation_halt(struct apply *a) {
 
 enum core_error apply_damage(struct apply *a) {
     uint32_t n = state_find_node(a->state, a->command->halt.node_id);
-    if (!state_has(a->state, FEATURE_DAMAGE)) {
-        return CORE_NOT_SUPPORTED;
-    }
     if (n == NONE_INDEX) {
         return CORE_NO_NODE;
     }

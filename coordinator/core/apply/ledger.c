@@ -11,6 +11,7 @@
 #include "core/promise.h"
 #include "core/schedule.h"
 #include "core/steady.h"
+#include "past/past.h"
 #include "words.h"
 
 /* --- outages --- */
@@ -255,10 +256,6 @@ static enum core_error add_outage_of_quorum(struct apply *a) {
  * But no outage ends while the votes say that the active region can't serve users. */
 enum core_error apply_outage(struct apply *a) {
     const struct command_outage *c = &a->command->outage;
-    if (!state_has(a->state, FEATURE_SERVED_OUTAGES) ||
-        (!state_has(a->state, FEATURE_OUTAGE_DOUBTS) && c->notes.url != OUTAGE_URL_UNTRIED)) {
-        return CORE_NOT_SUPPORTED;
-    }
     if (c->service >= a->state->spec.service_count) {
         return CORE_NO_SERVICE;
     }

@@ -16,6 +16,7 @@
 #include "core/adoption.h"
 #include "core/before_switch.h"
 #include "core/epoch.h"
+#include "past/past.h"
 #include "words.h"
 
 static bool is_under_way(const struct execution *execution) {
@@ -128,9 +129,6 @@ void service_give_up(struct apply *a, uint32_t service, uint64_t incarnation, ui
 
 enum core_error apply_superseded(struct apply *a) {
     const struct command_superseded *c = &a->command->superseded;
-    if (!state_has(a->state, FEATURE_SUCCESSORS)) {
-        return CORE_NOT_SUPPORTED;
-    }
     if (c->service >= a->state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
@@ -197,9 +195,6 @@ static void keep_only_node(struct apply *a) {
 enum core_error apply_recover(struct apply *a) {
     const struct command_recover *c = &a->command->recover;
     struct state *state = a->state;
-    if (!state_has(state, FEATURE_RECOVER)) {
-        return CORE_NOT_SUPPORTED;
-    }
     uint64_t highest = claim_of_state(state).incarnation;
     if (c->incarnation <= highest || c->incarnation > TIME_MAX_MS || c->node.id == 0 ||
         !text_is_name(c->node.name, NAME_SIZE - 1)) {
@@ -234,11 +229,15 @@ enum core_error recovery_apply(struct state *state, const struct command_recover
                                uint64_t wall_ms) {
     struct command command = {
         .kind = COMMAND_FEATURE, .term = state->leader_term, .wall_ms = wall_ms};
-    if (!state_has(state, FEATURE_RECOVER)) {
-        command.feature.level = feature_first_level(FEATURE_RECOVER);
+    if (state->feature_level < FEATURE_LEVEL_FLOOR) {
+        command.feature.level = FEATURE_LEVEL_OF_PRODUCT;
         (void)state_apply(state, state->applied_index + 1, &command);
     }
     command.kind = COMMAND_RECOVER;
     command.recover = *recover;
     return state_apply(state, state->applied_index + 1, &command);
+}
+
+bool recovery_may_have_made_large_epochs(const struct state *state) {
+    return !state_has(state, FEATURE_SMALL_EPOCHS);
 }

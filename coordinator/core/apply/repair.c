@@ -17,6 +17,7 @@
 #include "base/text.h"
 #include "core/standing.h"
 #include "core/steady.h"
+#include "past/past.h"
 #include "words.h"
 
 static_assert(ZONE_MAX <= DEBT_MAX, "a repair begins without debts, so its own have room");
@@ -112,9 +113,6 @@ enum core_error repair_refusal(const struct state *state, uint32_t service, uint
 
 static enum core_error check_repair(const struct state *state, const struct command_repair *c) {
     const char *why;
-    if (!state_has(state, FEATURE_REPAIR)) {
-        return CORE_NOT_SUPPORTED;
-    }
     if (c->service >= state->spec.service_count) {
         return CORE_NO_SERVICE;
     }

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "core/schedule.h"
 #include "apply.h"
+#include "past/past.h"
 #include "words.h"
 
 #define MISSED_MAX 1000 /* the most missed slots that one event counts */
@@ -97,9 +98,6 @@ static void record_after_slot(struct apply *a, uint32_t service, uint32_t runboo
 enum core_error apply_slot(struct apply *a) {
     const struct command_slot *c = &a->command->slot;
     uint32_t runbook;
-    if (!state_has(a->state, FEATURE_RUNBOOKS)) {
-        return CORE_NOT_SUPPORTED;
-    }
     uint32_t service = state_find_service(a->state, c->service);
     if (service == NONE_INDEX) {
         return CORE_NO_SERVICE;

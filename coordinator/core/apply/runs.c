@@ -10,6 +10,7 @@
 #include "core/pending.h"
 #include "core/run_nodes.h"
 #include "core/tries.h"
+#include "past/past.h"
 #include "words.h"
 
 static struct run *find_run(struct state *state, uint64_t number) {
@@ -283,9 +284,6 @@ enum core_error apply_run(struct apply *a) {
     const struct command_run *c = &a->command->run;
     const struct command_origin *origin = &a->command->origin;
     uint32_t service, runbook;
-    if (!state_has(a->state, FEATURE_RUNBOOKS)) {
-        return CORE_NOT_SUPPORTED;
-    }
     enum core_error error = find_owned_service(a, c->service, &service);
     if (error == CORE_OK) {
         error = run_find_runbook(a, service, c->runbook, c->spec_index, c->hold_until_ms, &runbook);

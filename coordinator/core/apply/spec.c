@@ -9,6 +9,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "past/past.h"
 
 /* Copies the used elements of a list, and zeroes the elements that are no longer used. The rest of
  * the array is left alone: the arrays are large, and memory that is never written needn't be

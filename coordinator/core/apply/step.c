@@ -14,6 +14,7 @@
 #include "core/mongo_steer.h"
 #include "core/move.h"
 #include "core/pending.h"
+#include "past/past.h"
 #include "plan_rules.h"
 #include "past/level4_moves.h"
 
@@ -382,12 +383,13 @@ static void yield_to_fence(struct apply *a) {
     const struct command_step *c = &a->command->step;
     struct fence fence = {0};
     (void)fence_parse(c->fence, a->state->cluster, &fence);
-    if (incarnation_supersedes(a->state, c->service, fence.incarnation)) {
+    if (!state_has(a->state, FEATURE_SUCCESSORS)) {
+        if (!state_has(a->state, FEATURE_ADOPT_ABOVE_FENCES) ||
+            fence.incarnation > a->state->incarnation) {
+            automation_halt(a);
+        }
+    } else if (incarnation_supersedes(a->state, c->service, fence.incarnation)) {
         service_give_up(a, c->service, fence.incarnation, fence.epoch);
-    } else if (!state_has(a->state, FEATURE_SUCCESSORS) &&
-               (!state_has(a->state, FEATURE_ADOPT_ABOVE_FENCES) ||
-                fence.incarnation > a->state->incarnation)) {
-        automation_halt(a);
     }
 }
 

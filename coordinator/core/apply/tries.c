@@ -7,6 +7,7 @@
 #include "apply.h"
 #include "base/text.h"
 #include "core/errors.h"
+#include "past/past.h"
 #include "words.h"
 
 /* Returns the open run that uses the raised standby, or NULL. */
@@ -180,9 +181,6 @@ void tries_follow(struct apply *a) {
 enum core_error apply_lower(struct apply *a) {
     const struct command_lower *c = &a->command->lower;
     struct state *state = a->state;
-    if (!state_has(state, FEATURE_TRIES)) {
-        return CORE_NOT_SUPPORTED;
-    }
     if (c->service >= state->spec.service_count) {
         return CORE_NO_SERVICE;
     }

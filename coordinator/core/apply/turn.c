@@ -8,17 +8,9 @@
 #include "base/text.h"
 #include "past/level4_moves.h"
 #include "core/move.h"
+#include "past/past.h"
 #include "plan_rules.h"
 #include "words.h"
-
-static bool names_a_row(const struct ruling *ruling) {
-    for (uint32_t r = 0; r < REGION_MAX; r++) {
-        if (ruling->regions[r].lack_row != 0) {
-            return true;
-        }
-    }
-    return ruling->row != 0;
-}
 
 /* Returns the history's entry for the service's last move, or NULL. */
 static struct move *find_in_history(struct state *state, const struct service *s) {
@@ -46,21 +38,6 @@ static bool has_outage_become_worse(const struct state *state, const struct serv
 enum core_error apply_ruling(struct apply *a) {
     const struct command_ruling *c = &a->command->ruling;
     struct state *state = a->state;
-    if (!state_has(state, FEATURE_RULINGS)) {
-        return CORE_NOT_SUPPORTED;
-    }
-    if (!state_has(state, FEATURE_RULE_ROWS) && names_a_row(&c->ruling)) {
-        return CORE_NOT_SUPPORTED;
-    }
-    if (!state_has(state, FEATURE_URL_EVIDENCE) &&
-        (c->ruling.url_works || c->ruling.url_has_worked || c->ruling.url_outlives_database ||
-         c->ruling.may_have_unseen_writes)) {
-        return CORE_NOT_SUPPORTED;
-    }
-    if (!state_has(state, FEATURE_OLD_PRIMARIES) &&
-        (c->ruling.has_old_primary || c->ruling.was_down_to_promote || c->ruling.loss_ms != 0)) {
-        return CORE_NOT_SUPPORTED;
-    }
     if (c->service >= state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
@@ -109,9 +86,6 @@ enum core_error turn_approve(struct apply *a, uint32_t service, uint32_t to) {
 }
 
 static enum core_error check_turn(const struct state *state, const struct command_decide *c) {
-    if (!state_has(state, FEATURE_MOVE_RULE)) {
-        return CORE_NOT_SUPPORTED;
-    }
     if (c->service >= state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
@@ -198,7 +172,7 @@ enum core_error apply_turn(struct apply *a) {
         return error;
     }
     const struct service *s = &a->state->services[c->service];
-    if (!s->execution.is_ruled) {
+    if (past_is_old_move(&s->execution)) {
         level4_turn(a);
     } else if (move_turn_only_ends(s, c->to)) {
         execution_note_withdrawal(a, c->service, WORDS_NOT_NEEDED);

@@ -4,6 +4,7 @@
 #include "core/mongo_count.h"
 
 #include "core/features.h"
+#include "past/past.h"
 
 uint32_t mongo_vote_majority(uint32_t voters) {
     return voters / 2 + 1;
@@ -36,7 +37,7 @@ uint32_t mongo_members_of(const struct mongo_facts *facts, uint32_t region) {
 }
 
 struct mongo_premise mongo_premise_of(const struct mongo_view *view, uint32_t left_out) {
-    bool ignores_delays = !level_has(view->feature_level, FEATURE_SET_SAFEGUARDS);
+    bool ignores_delays = past_lacks_set_safeguards(view);
     return (struct mongo_premise){.left_out = left_out, .ignores_delays = ignores_delays};
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "core/mongo_count.h"
+#include "past/past.h"
 #include "plan_rules.h"
 
 /* The number that stands for MongoDB 4.4. From that release on, a replica set's configs are ordered
@@ -175,14 +176,13 @@ bool mongo_writes_alone(const struct spec_mongo *mongo, const struct mongo_view 
                         uint32_t skipped_gates) {
     struct mongo_verdict verdict;
     mongo_judge(mongo, view, to, &verdict);
-    return level_has(view->feature_level, FEATURE_SET_SAFEGUARDS) &&
-           (skipped_gates & GATE_BIT(GATE_MONGO_DATA)) != 0 &&
+    return !past_lacks_set_safeguards(view) && (skipped_gates & GATE_BIT(GATE_MONGO_DATA)) != 0 &&
            verdict.data_alive < verdict.data_need;
 }
 
 bool mongo_is_old_side(const struct service *service, const struct mongo_view *view) {
     const struct fence fence = {.epoch = view->facts.fence_epoch};
-    return level_has(view->feature_level, FEATURE_SET_SAFEGUARDS) && fence.epoch != 0 &&
+    return !past_lacks_set_safeguards(view) && fence.epoch != 0 &&
            fence_is_of_old_side(&fence, service->forced_epoch);
 }
 
@@ -287,7 +287,7 @@ static const char *vote_refusal(const struct spec_mongo *mongo, const struct mon
                                 uint32_t index) {
     assert(index < MONGO_MEMBER_MAX);
     const struct mongo_member *member = &view->facts.members[index];
-    bool counts_delay = level_has(view->feature_level, FEATURE_SET_SAFEGUARDS);
+    bool counts_delay = !past_lacks_set_safeguards(view);
     if (!member->answers || member->state != MONGO_SECONDARY) {
         return member->answers
                    ? "it is no secondary yet: `status` shows its state, and its own log says why"

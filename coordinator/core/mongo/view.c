@@ -293,5 +293,5 @@ void policy_merge_set_view(const struct state *state, const struct policy_input 
     }
     struct mongo_facts together = *facts;
     mongo_view_of(&together, mongo_fresh_ms(&state->spec.services[service].mongo), ret);
-    ret->feature_level = state_has(state, FEATURE_SET_SAFEGUARDS) ? state->feature_level : 0;
+    ret->feature_level = state->feature_level;
 }

@@ -1,4 +1,4 @@
-/* The rules for moves that were opened at feature level 4 (core/level4_moves.h). They must never
+/* The rules for moves that were opened at feature level 4 (level4_moves.h). They must never
  * change, so that entries that are already in the Raft log have the same effect whenever they are
  * applied. */
 #include "past/level4_moves.h"
@@ -123,7 +123,7 @@ enum move_hold level4_hold_of(const struct state *state, uint32_t service, enum 
  *   region that the service is leaving.
  * - The move is being cancelled, or a person has skipped the gate `target_healthy`.
  * - The move's destination is the active region, so there is no region to return to. */
-bool level4_may_be_given_up(const struct service *service) {
+static bool level4_may_be_given_up(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool is_up_to_noctua = execution->automatic
                                ? execution->phase == EXECUTION_RUNNING
@@ -132,7 +132,15 @@ bool level4_may_be_given_up(const struct service *service) {
            execution_find_step(execution, STEP_FORCE) == NULL && execution->to != service->active;
 }
 
-enum move_way_out level4_way_out_of(const struct state *state, uint32_t service) {
+/* What Noctua does with an open move whose destination is unable to take over. */
+enum move_way_out {
+    WAY_NONE,
+    WAY_END,     /* state_apply ends the move at the next TICK entry */
+    WAY_UNDO,    /* the leader proposes a TURN entry that leads back to the active region */
+    WAY_REDIRECT /* the leader proposes a TURN entry that leads to a third region */
+};
+
+static enum move_way_out level4_way_out_of(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
     if (!level4_may_be_given_up(s)) {
@@ -249,28 +257,6 @@ enum gate level4_turn_gate(const struct state *state, uint32_t service, uint32_t
         }
     }
     return GATE_COUNT;
-}
-
-enum gate level4_choose_turn(const struct state *state, const struct policy_input *input,
-                             uint32_t service, uint32_t *ret_to,
-                             struct gate_reading gates[GATE_COUNT]) {
-    uint32_t regions[REGION_MAX];
-    uint32_t count = level4_list_turns(state, service, regions);
-    enum gate best = GATE_COUNT;
-    *ret_to = NONE_INDEX;
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t region = regions[i];
-        enum gate gate = policy_read_turn_gates(state, input, service, region, gates);
-        if (*ret_to == NONE_INDEX || gate == GATE_COUNT ||
-            (gate == GATE_MODE && best != GATE_MODE)) {
-            *ret_to = region;
-            best = gate;
-        }
-        if (gate == GATE_COUNT) {
-            break;
-        }
-    }
-    return best;
 }
 
 /* If the move that is being given up leads to a cold standby (a region scaled to zero), remembers

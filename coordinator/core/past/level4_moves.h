@@ -1,13 +1,11 @@
 /* The rules for moves that were opened at feature level 4. At that level, state_apply itself
  * decides whether a step may go ahead, and whether the move is ended, undone or redirected when its
  * destination is dead. The functions of core/move.h call the functions below for such a move, and
- * for the move that undoes or redirects it. The behaviour of these functions must never change.
- * tests/model/stages.pml models it. */
+ * for the move that undoes or redirects it. The behaviour of these functions must never change. */
 #ifndef CORE_LEVEL4_MOVES_H
 #define CORE_LEVEL4_MOVES_H
 
 #include "core/move.h"
-#include "core/policy.h"
 
 struct apply;
 
@@ -15,17 +13,6 @@ struct apply;
  * origin and destination, or HOLD_NONE if the step may go ahead. */
 enum move_hold level4_hold_of(const struct state *state, uint32_t service, enum step_kind kind);
 
-/* What Noctua does with an open move whose destination is unable to take over. */
-enum move_way_out {
-    WAY_NONE,
-    WAY_END,     /* state_apply ends the move at the next TICK entry */
-    WAY_UNDO,    /* the leader proposes a TURN entry that leads back to the active region */
-    WAY_REDIRECT /* the leader proposes a TURN entry that leads to a third region */
-};
-
-enum move_way_out level4_way_out_of(const struct state *state, uint32_t service);
-/* Whether Noctua may end, undo or redirect the open move by itself. */
-bool level4_may_be_given_up(const struct service *service);
 /* Whether the open move is due to be undone or redirected, with `region` as a possible new
  * destination. */
 bool level4_may_turn_to(const struct state *state, uint32_t service, uint32_t region);
@@ -36,12 +23,6 @@ uint32_t level4_turn_destination(const struct state *state, uint32_t service);
 /* Returns the first gate that forbids undoing or redirecting the move so that it leads to the
  * region, or GATE_COUNT if none does. */
 enum gate level4_turn_gate(const struct state *state, uint32_t service, uint32_t region);
-/* Implements policy_choose_turn for a move of level 4. Stores the best destination for an undo or a
- * redirection in *ret_to, or NONE_INDEX. Returns the gate that forbids going there, or GATE_COUNT
- * if none does. */
-enum gate level4_choose_turn(const struct state *state, const struct policy_input *input,
-                             uint32_t service, uint32_t *ret_to,
-                             struct gate_reading gates[GATE_COUNT]);
 
 /* Called at each TICK entry. Ends the move if level4_way_out_of returns WAY_END. If the destination
  * is alive again, drops a person's approval to undo or redirect the move. */

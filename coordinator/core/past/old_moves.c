@@ -5,6 +5,7 @@
 
 #include "core/errors.h"
 #include "core/steady.h"
+#include "past/past.h"
 #include "plan_rules.h"
 #include "words.h"
 
@@ -48,27 +49,6 @@ void old_move_note_time(struct apply *a, uint32_t service) {
 bool old_move_keeps_users(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     return !s->execution.has_stages && votes_say_alive(state, service, s->active);
-}
-
-/* Whether the service's last automatic repair left all of the service's debts at DNS zones.
- *
- * A failover may start before such debts are settled. If a request of the repair arrives late, it
- * only points the records to the active region. That does no harm before the failover has changed
- * the records. */
-static bool has_only_debts_of_repair(const struct service *service) {
-    bool has = service->repairs.epoch != 0;
-    for (uint32_t i = 0; i < service->debt_count; i++) {
-        const struct debt *debt = &service->debts[i];
-        has = has && (debt->of_latch || debt->of_set || debt->epoch == service->repairs.epoch);
-    }
-    return has;
-}
-
-bool old_move_passes_zone_debts(const struct state *state, uint32_t service, uint32_t to) {
-    const struct spec_service *spec = &state->spec.services[service];
-    bool by_latch = spec_has_latch(spec) && (to == spec->latch.region || to == spec->home);
-    return state_has(state, FEATURE_LATCH_PASSES_DEBTS) &&
-           (by_latch || has_only_debts_of_repair(&state->services[service]));
 }
 
 bool old_move_is_uncounted(const struct execution *execution) {

@@ -19,9 +19,6 @@ void old_move_note_time(struct apply *a, uint32_t service);
  * still alive. Such a move must not take users to a cold standby that doesn't work yet. So its step
  * `capacity` can end as done only after the standby's checks pass. */
 bool old_move_keeps_users(const struct state *state, uint32_t service);
-/* Whether a failover may start its other steps before its debts at DNS zones are settled. If not,
- * it must settle those debts first. */
-bool old_move_passes_zone_debts(const struct state *state, uint32_t service, uint32_t to);
 /* Whether the execution is an automatic move that was opened below feature level 4, has begun, and
  * is still open. Such a move is added to the service's list of recent moves only when it ends.
  * Until then, whoever counts moves for the limit `max_moves` must add this one. */

@@ -134,21 +134,3 @@ uint32_t rule_choose(const struct situation *situation, enum reason lacks[REGION
     }
     return chosen;
 }
-
-void rule_fit_to_level(const struct state *state, struct ruling *ruling) {
-    if (!state_has(state, FEATURE_URL_EVIDENCE)) {
-        ruling->url_works = ruling->url_has_worked = false;
-        ruling->url_outlives_database = ruling->may_have_unseen_writes = false;
-    }
-    if (!state_has(state, FEATURE_OLD_PRIMARIES)) {
-        ruling->has_old_primary = ruling->was_down_to_promote = false;
-        ruling->loss_ms = 0;
-    }
-    if (state_has(state, FEATURE_RULE_ROWS)) {
-        return;
-    }
-    ruling->row = ROW_NONE;
-    for (uint32_t r = 0; r < REGION_MAX; r++) {
-        ruling->regions[r].lack_row = ROW_NONE;
-    }
-}

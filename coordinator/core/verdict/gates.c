@@ -9,7 +9,6 @@
 #include "apply/apply.h"
 #include "core/capacity.h"
 #include "core/clocks.h"
-#include "past/level4_moves.h"
 #include "core/move.h"
 #include "core/rule.h"
 #include "core/service_databases.h"
@@ -204,9 +203,8 @@ static void read_destination_gates(const struct state *state, const struct polic
                                    struct gate_reading gates[GATE_COUNT]) {
     struct votes votes;
     if (to >= state->spec.region_count) {
-        /* A NOTE entry may carry this value, which older nodes would print as a number. */
-        uint64_t value = state_has(state, FEATURE_RULINGS) ? GATE_TARGET_IS_NONE : 0;
-        gates[GATE_TARGET_HEALTHY] = make_gate_reading(false, value, majority(state->node_count));
+        gates[GATE_TARGET_HEALTHY] =
+            make_gate_reading(false, GATE_TARGET_IS_NONE, majority(state->node_count));
         gates[GATE_TARGET_MAINTENANCE].result = GATE_NOT_APPLICABLE;
         gates[GATE_TARGET_READY].result = GATE_NOT_APPLICABLE;
         return;
@@ -362,7 +360,7 @@ enum gate policy_read_turn_gates(const struct state *state, const struct policy_
     gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
     failing &= ~GATE_BIT(GATE_IN_PROGRESS);
     const struct service *s = &state->services[service];
-    if (s->execution.is_ruled && to == move_users_region(s)) {
+    if (to == move_users_region(s)) {
         /* The parts return even if the users' region is down. */
         gates[GATE_TARGET_HEALTHY] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
         failing &= ~GATE_BIT(GATE_TARGET_HEALTHY);
@@ -375,9 +373,6 @@ enum gate policy_choose_turn(const struct state *state, const struct policy_inpu
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]) {
     const struct service *s = &state->services[service];
-    if (!s->execution.is_ruled) {
-        return level4_choose_turn(state, input, service, ret_to, gates);
-    }
     *ret_to = move_turn_destination(state, service);
     memset(gates, 0, GATE_COUNT * sizeof gates[0]);
     return *ret_to == NONE_INDEX || move_turn_only_ends(s, *ret_to)

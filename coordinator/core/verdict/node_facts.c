@@ -56,16 +56,9 @@ static uint32_t find_supported_level(const struct state *state, const struct pol
     return level;
 }
 
-bool policy_level_waits(const struct state *state, const struct policy_input *input) {
-    bool may_give_up = input->newer_fenced != 0 || input->unread_fenced != 0;
-    return may_give_up && level_has(find_supported_level(state, input), FEATURE_SUCCESSORS);
-}
-
 /* Proposes FEATURE when every node has reported that it supports a higher feature level. */
 static void propose_feature(struct policy_round *r) {
-    uint32_t level = policy_level_waits(r->state, r->input)
-                         ? feature_first_level(FEATURE_SUCCESSORS) - 1
-                         : find_supported_level(r->state, r->input);
+    uint32_t level = find_supported_level(r->state, r->input);
     if (level > r->state->feature_level) {
         struct command *command = add_proposal(r, COMMAND_FEATURE);
         if (command != NULL) {
@@ -81,7 +74,6 @@ static void propose_halt(struct policy_round *r) {
     struct command *command = is_due ? add_proposal(r, COMMAND_HALT) : NULL;
     if (command != NULL) {
         command->halt.index = r->input->difference_index;
-        command->halt.node_id = r->input->differing_node_id;
     }
 }
 
@@ -92,12 +84,11 @@ static bool opinion_is_committed(const struct report_opinion *reported,
 }
 
 /* Returns how long the node's probes have been failing by now, including the time since its report
- * arrived. Returns 0 unless the opinion is "down" and the feature level is 3 or higher. */
+ * arrived. Returns 0 unless the opinion is "down". */
 static uint32_t failing_ms_of(const struct policy_round *r, uint32_t n,
                               const struct report_opinion *reported) {
     uint64_t ms = reported->failing_ms + (r->input->now_ms - r->input->received_ms[n]);
-    bool is_recorded = state_has(r->state, FEATURE_LEDGER) && reported->value == OPINION_DOWN;
-    return is_recorded && ms <= UINT32_MAX ? (uint32_t)ms : 0;
+    return reported->value == OPINION_DOWN && ms <= UINT32_MAX ? (uint32_t)ms : 0;
 }
 
 /* Dates a failure that node `n` reports. A node that has started during the outage, for example to

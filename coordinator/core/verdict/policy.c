@@ -25,7 +25,7 @@
 
 /* SUSPECT and REPAIR entries are proposed only if the last TICK entry is at most this old. */
 #define TICK_FRESH_MS 2000
-/* From feature level 4 on, a DECIDE entry is proposed only if the last TICK entry is at most this
+/* A DECIDE entry is proposed only if the last TICK entry is at most this
  * old. The move must then begin within BEGIN_WITHIN_MS of that TICK. The difference between the two
  * limits is long enough for the leader to wait once for a MongoDB member that hangs. */
 #define TICK_FOR_DECISION_MS 4000
@@ -110,8 +110,7 @@ static uint64_t tick_age_ms(const struct policy_round *r) {
 }
 
 static bool tick_is_too_old_to_decide(const struct policy_round *r) {
-    return tick_age_ms(r) > (state_has(r->state, FEATURE_LASTING_EVIDENCE) ? TICK_FOR_DECISION_MS
-                                                                           : TICK_IN_WINDOW_MS);
+    return tick_age_ms(r) > TICK_FOR_DECISION_MS;
 }
 
 /* Returns true if no TICK entry may be proposed now, because an automatic move is decided (or is
@@ -152,28 +151,16 @@ static void propose_tick(struct policy_round *r) {
     }
 }
 
-static uint32_t longest_interval_ms(const struct spec_service *spec) {
-    uint32_t longest = 0;
-    for (uint32_t i = 0; i < spec->check_count; i++) {
-        uint32_t interval = spec->checks[i].critical ? spec->checks[i].interval_ms : 0;
-        longest = interval > longest ? interval : longest;
-    }
-    return longest;
-}
-
 /* Returns true if the confirm window is about to end and enough regions vote down.
  *
  * The window is about to end if the time left is at most the time that it takes to get new reports.
- * That is one report interval, or one probe interval below feature level 4. The votes are counted
+ * That is one report interval. The votes are counted
  * from all reports, even those from before the last TICK entry, which a decision couldn't use. */
 static bool window_is_about_to_end(const struct state *state, uint32_t service,
                                    const struct citations *citations) {
-    uint64_t ahead_ms = state_has(state, FEATURE_LASTING_EVIDENCE)
-                            ? REPORT_INTERVAL_MS
-                            : longest_interval_ms(&state->spec.services[service]);
     struct votes votes;
     votes_count(state, service, state->services[service].active, &votes);
-    return citations->majority_age_ms + ahead_ms >= steady_confirm_ms(state, service) &&
+    return citations->majority_age_ms + REPORT_INTERVAL_MS >= steady_confirm_ms(state, service) &&
            citations->votes_ignoring_tick >= votes.need;
 }
 
@@ -354,7 +341,7 @@ static void propose_note(struct policy_round *r, uint32_t s, enum suspect_note n
                                               .note = note,
                                               .to = to,
                                               .failing_gates = failing};
-        gates_copy_for_log(command->note.gates, gates);
+        memcpy(command->note.gates, gates, sizeof command->note.gates);
         policy_merge_set_view(r->state, r->input, s, &command->note.mongo);
     }
 }
@@ -376,7 +363,7 @@ static struct command_decide *propose_move(struct policy_round *r, enum command_
     c->to = to;
     c->spec_index = r->state->spec_index;
     c->epoch = service->epoch + 1;
-    gates_copy_for_log(c->gates, gates);
+    memcpy(c->gates, gates, sizeof c->gates);
     database_find(r->state, r->input, s, to, c->databases);
     policy_merge_set_view(r->state, r->input, s, &c->mongo);
     if (policy_plan(r->state, s, EXECUTION_FAILOVER, to, 0, &c->mongo, &c->plan) != CORE_OK) {
@@ -431,8 +418,7 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
     bool confirmed = citations.majority_age_ms >= steady_confirm_ms(state, s);
     if (failing == 0) {
         propose_decide(r, s, to, &citations, gates);
-    } else if (state_has(state, FEATURE_LASTING_EVIDENCE) && others == GATE_BIT(GATE_MODE) &&
-               (failing & evidence) != 0) {
+    } else if (others == GATE_BIT(GATE_MODE) && (failing & evidence) != 0) {
         /* The service's mode forbids an automatic move, so a NOTE entry should record that. The
          * note should also show the evidence for the failure. But the nodes' reports are older than
          * the last TICK entry, so they are no evidence. Wait for the next reports. */
@@ -476,7 +462,6 @@ static bool propose_ruling(struct policy_round *r, uint32_t s) {
     }
     situation_read(r->state, r->input, s, &situation);
     rule_judge(&situation, &ruling);
-    rule_fit_to_level(r->state, &ruling);
     if (rulings_are_alike(&ruling, &service->ruling)) {
         return false;
     }
@@ -549,7 +534,7 @@ static void follow_rulings(struct policy_round *r, uint64_t changing) {
         propose_tick(r);
     }
     struct command_slot slot;
-    if (state_has(state, FEATURE_RUNBOOKS) && schedule_due(state, r->input, &slot)) {
+    if (schedule_due(state, r->input, &slot)) {
         struct command *command = add_proposal(r, COMMAND_SLOT);
         if (command != NULL) {
             command->slot = slot;

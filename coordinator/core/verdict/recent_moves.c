@@ -9,6 +9,7 @@
 #include "past/level4_moves.h"
 #include "core/move.h"
 #include "past/old_moves.h"
+#include "past/past.h"
 #include "plan_rules.h"
 #include "words.h"
 
@@ -73,8 +74,7 @@ void bounds_note_end(struct state *state, uint32_t service) {
         s->last_move_end_ms = committed_time_nonzero(state);
     }
     /* The bound is on Noctua's own attempts. A failed drill must not delay a real failover. */
-    bool is_drill =
-        execution->kind == EXECUTION_SWITCHOVER && state_has(state, FEATURE_UNCOUNTED_DRILLS);
+    bool is_drill = execution->kind == EXECUTION_SWITCHOVER && !past_counts_drills(state);
     if (execution->is_ruled && has_disturbed_users(state, service) && !is_persons_choice &&
         !is_drill && execution->to != move_users_region(s)) {
         s->fruitless_ms[1] = s->fruitless_ms[0];

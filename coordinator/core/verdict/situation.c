@@ -17,6 +17,7 @@
 #include "core/promise.h"
 #include "core/rule.h"
 #include "core/service_databases.h"
+#include "past/past.h"
 #include "plan_rules.h"
 #include "words.h"
 
@@ -70,10 +71,10 @@ static uint64_t read_time_ms(const struct reading *r) {
     return now_ms == 0 ? 1 : now_ms;
 }
 
-/* Whether the rule for moves must judge the service's last move. The move must have been opened at
- * feature level 5 or above, where that rule applies. It must also be open and not being cancelled,
- * with one exception: a failover that replaced another move and was then dropped before it sent
- * anything is judged too, because the other move's changes may still have to be undone. */
+/* Whether the rule for moves must judge the service's last move. The move must be open and not
+ * being cancelled, with one exception: a failover that replaced another move and was then dropped
+ * before it sent anything is judged too, because the other move's changes may still have to be
+ * undone. */
 static bool is_judged(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool goes_on = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
@@ -93,7 +94,7 @@ static bool may_have_late_writers(const struct state *state, uint32_t service, u
 
 bool rule_is_needed(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    if (!state_has(state, FEATURE_RULINGS) || !service_is_managed(s)) {
+    if (!service_is_managed(s)) {
         return false;
     }
     bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
@@ -112,8 +113,7 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
 
 bool rule_needs_dns(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    return state_has(state, FEATURE_RULINGS) &&
-           (s->suspect.open || (move_may_be_replaced(s) && move_is_leaving(s)));
+    return s->suspect.open || (move_may_be_replaced(s) && move_is_leaving(s));
 }
 
 /* --- regions --- */
@@ -203,10 +203,6 @@ static enum reason find_failing_gate(const struct reading *r, uint32_t region,
         !(has_place || destination_has_room(r->state, r->service, region)) ||
         policy_lacks_history(r->state, r->input, r->service)) {
         return REASON_NOT_PREPARED;
-    }
-    if (!state_has(r->state, FEATURE_RULINGS) && errors_are_the_reason(r->state, r->service) &&
-        !errors_region_is_better(r->state, r->service, region)) {
-        return REASON_ERRORS; /* state_apply would refuse this destination */
     }
     /* If there is no reading of a database, as just after an election, don't rule out the open
      * move's destination. A missing reading must never cause a move to be ended, undone or
@@ -441,10 +437,9 @@ static bool skips_some_check(const struct reading *r, uint32_t region) {
     return skips && !capacity_rests_cold(r->state, r->service, region);
 }
 
-/* Sets `has_old_primary` if the users' region is among `primaries`. Below the feature's level, no
- * person could take the service back from a move that is held. */
-static void note_old_primary(const struct reading *r, uint32_t primaries, struct situation *is) {
-    if (state_has(r->state, FEATURE_OLD_PRIMARIES) && (primaries & region_bit(is->users)) != 0) {
+/* Sets `has_old_primary` if the users' region is among `primaries`. */
+static void note_old_primary(uint32_t primaries, struct situation *is) {
+    if ((primaries & region_bit(is->users)) != 0) {
         is->has_old_primary = true;
     }
 }
@@ -470,14 +465,14 @@ static void read_promotion(const struct reading *r, struct situation *is) {
     if (!move->asks && !step_is_ended(runbook->phase)) {
         /* A failover's runbook doesn't hand over what the old primary takes in the meantime. */
         bool may_lose = r->s->execution.kind == EXECUTION_FAILOVER && !r->s->execution.hands_over;
-        note_old_primary(r, may_lose && !is->has_lease ? move->other_primaries : 0, is);
+        note_old_primary(may_lose && !is->has_lease ? move->other_primaries : 0, is);
         return;
     }
     uint64_t index = before_switch_end_index(r->state, r->service);
     uint32_t kept = service_databases_primaries(&r->databases, index) & others;
     move->keeps_other_primary = kept != 0;
     move->has_left_primaries = service_databases_stay_in(&r->databases, is->users, move->to, index);
-    note_old_primary(r, kept, is);
+    note_old_primary(kept, is);
 }
 
 static void read_move(const struct reading *r, struct situation *is) {

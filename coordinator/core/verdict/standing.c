@@ -15,6 +15,7 @@
 #include "core/capacity.h"
 #include "core/errors.h"
 #include "core/steady.h"
+#include "past/past.h"
 
 bool standing_is_starting(const struct state *state, uint32_t service, uint32_t region) {
     const struct execution *execution = &state->services[service].execution;
@@ -50,7 +51,7 @@ enum standing standing_by_votes(const struct state *state, uint32_t service, uin
 
 static bool is_becoming_dead(const struct state *state, uint32_t service, uint32_t region) {
     const struct service *s = &state->services[service];
-    return state_has(state, FEATURE_MOVE_RULE) && s->back_ms[region] == STEADY_DOWN &&
+    return !past_lacks_dead_regions(state) && s->back_ms[region] == STEADY_DOWN &&
            s->down_ms[region] != DOWN_FOR_LONG;
 }
 
@@ -71,7 +72,7 @@ void standing_note_votes(struct state *state, uint32_t service, uint32_t region)
     assert(service < SERVICE_MAX);
     assert(region < REGION_MAX);
     struct service *s = &state->services[service];
-    if (!state_has(state, FEATURE_STEADY_REGIONS)) {
+    if (past_lacks_standings(state)) {
         return;
     }
     if (steady_is_voted_down(state, service, region)) {

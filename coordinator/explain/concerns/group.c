@@ -144,13 +144,7 @@ bool concern_halted(const struct facts *facts, uint32_t group, struct concern *c
     }
     const struct policy_input *policy = facts->policy; /* only the leader compares the states */
     bool differ = policy != NULL && policy->states_differ;
-    uint32_t node = differ ? state_find_node(facts->state, policy->differing_node_id) : NONE_INDEX;
-    if (node != NONE_INDEX) {
-        concern_say(concern->text,
-                    "the state of %s differs from the majority's. Upgrade or replace that node, "
-                    "then",
-                    facts->state->nodes[node].name);
-    } else if (differ) {
+    if (differ) {
         concern_say(concern->text, "nodes hold different states, and no majority agrees. Start the "
                                    "silent nodes; when they agree");
     } else {

@@ -398,7 +398,7 @@ void preview_to_command(const struct state *state, const struct move_preview *pr
     ret->spec_index = state->spec_index;
     ret->epoch = preview->epoch;
     ret->skipped_gates = preview->skipped_gates;
-    gates_copy_for_log(ret->gates, preview->gates);
+    memcpy(ret->gates, preview->gates, sizeof ret->gates);
     memcpy(ret->databases, preview->databases, sizeof ret->databases);
     ret->mongo = preview->mongo;
     ret->plan = preview->plan;

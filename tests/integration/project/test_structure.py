@@ -137,6 +137,32 @@ def test_no_feature_level_is_compared_with_a_number():
     assert not found, "\n".join(found)
 
 
+# Apply shares these rules with the leader, so they must give an old log's answers too. Add none: give the new rule a
+# field in an entry instead.
+RULES_WITH_A_PAST = {"capacity.c", "lease.c", "move.c", "pending.c", "plan.c", "run_table.c", "schedule.c",
+                     "spec_levels.c", "mongo/count.c", "mongo/judge.c", "verdict/recent_moves.c", "verdict/standing.c"}
+
+
+def find_outside_apply(pattern):
+    """Returns the product's files that match, apart from those of apply and of core/past."""
+    return {str(path) for path, text in product_code().items()
+            if re.search(pattern, text) and not re.match(r"coordinator/core/(apply|past)/", str(path))}
+
+
+def test_only_apply_includes_the_past():
+    assert find_outside_apply(r'#include "[^"]*past/') == {f"coordinator/core/{name}" for name in RULES_WITH_A_PAST}
+
+
+def test_living_code_asks_for_no_level_up_to_the_floor():
+    """A static assertion in core/features.h keeps such features out of the public table."""
+    past = re.findall(r"^X\((\w+),", (noctua.ROOT / "coordinator/core/past/features.def").read_text(), re.M)
+    assert past
+    assert not find_outside_apply(rf"\bFEATURE_({'|'.join(past)})\b")
+    # These two fields tell at which level a move began.
+    assert not {path for path in find_outside_apply(r"(->|\.)(is_ruled|has_stages)\b")
+                if not path.startswith("coordinator/core/")}
+
+
 def test_a_kind_of_zone_stays_in_its_folder():
     """Outside the drivers, only the files that CONTRIBUTING.md lists name it. So the executor doesn't, and
     neither does the code that all zones share. aws/ and the table of partitions are left out: they know the address

@@ -442,7 +442,8 @@ static void ask_in_vain(struct sim *sim, uint32_t s, struct look *before) {
     sim->last_failure.capacity_us = clusters_fail(sim->clusters, world_standby_of(active));
     if (!clusters_are_silent(sim->clusters, world_standby_of(active))) {
         sim->last_failure.kills_leader = world_has(sim, SIM_CRASH) && sim->set == NULL;
-        sim->last_failure.capacity_us += TICK_IN_WINDOW_MS * SIM_MS; /* the next one waits longer */
+        sim->last_failure.capacity_us +=
+            RIGHT_CLOCKS_APART_MS * SIM_MS; /* the next one waits longer */
         return;
     }
     bool held = judge_holds_lease(sim, s, active);

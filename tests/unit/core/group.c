@@ -416,7 +416,6 @@ void group_rule(struct group *group, uint32_t service) {
     group->input.wall_ms = group_leaders_wall_ms(group);
     situation_read(group->state, &group->input, service, &situation);
     rule_judge(&situation, &command->ruling.ruling);
-    rule_fit_to_level(group->state, &command->ruling.ruling);
     if (!rulings_are_alike(&command->ruling.ruling, situation.last)) {
         must_succeed(group_apply(group, command));
     }

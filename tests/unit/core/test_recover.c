@@ -179,7 +179,7 @@ TEST(test_a_copy_of_an_older_level_is_raised_first, ADOPTED) {
     command->recover = on_n2(group);
     assert_int_equal(group_do(group, command), CORE_NOT_SUPPORTED);
     recover(group);
-    assert_int_equal(group->state->feature_level, 4);
+    assert_int_equal(group->state->feature_level, FEATURE_LEVEL_OF_PRODUCT);
 }
 
 TEST(test_the_rule_judges_no_move_of_the_lost_group, PLAY) {

@@ -68,9 +68,11 @@ TEST(test_each_gate_of_a_destination_has_its_row) {
     static const struct {
         enum reason gate;
         const char *row;
-    } cases[] = {{REASON_MAINTENANCE, "maintenance"}, {REASON_NOT_PREPARED, "not_prepared"},
-                 {REASON_ERRORS, "not_prepared"},     {REASON_NO_MEMBER, "no_database"},
-                 {REASON_DATABASE, "no_database"},    {REASON_LAG, "lag"},
+    } cases[] = {{REASON_MAINTENANCE, "maintenance"},
+                 {REASON_NOT_PREPARED, "not_prepared"},
+                 {REASON_NO_MEMBER, "no_database"},
+                 {REASON_DATABASE, "no_database"},
+                 {REASON_LAG, "lag"},
                  {REASON_FAILED, "promotion_failed"}};
     for (size_t i = 0; i < ARRAY_LENGTH(cases); i++) {
         begin(MOVER_NOCTUA, STANDING_DEAD);

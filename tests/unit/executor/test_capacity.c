@@ -120,13 +120,13 @@ TEST(test_an_earlier_leader_has_waited_too, SCALED) {
     assert_int_equal(scene->proposal_count, 0);
     /* Committed time jumps when a node with a wrong clock comes or goes: that alone says nothing.
      */
-    scene->group.state->time_ms += READY_WITHIN_MS + TICK_IN_WINDOW_MS;
+    scene->group.state->time_ms += READY_WITHIN_MS + RIGHT_CLOCKS_APART_MS;
     scene_pass_ms(scene, 1000);
     group_report(&scene->group, WITHOUT_EAST, east_down);
     scene_turn(scene);
     assert_int_equal(scene->proposal_count, 0);
     /* The stopwatch is this leader's own; the clocks are older. */
-    scene->group.wall_ms += READY_WITHIN_MS + TICK_IN_WINDOW_MS;
+    scene->group.wall_ms += READY_WITHIN_MS + RIGHT_CLOCKS_APART_MS;
     scene->group.state->time_ms = scene->group.wall_ms;
     scene_pass_ms(scene, 1000);
     scene_turn(scene);
@@ -162,8 +162,8 @@ TEST(test_a_persons_move_begins_when_it_is_asked_for, SCALED) {
     scene_pass_ms(scene, 1000);
     scene_turn(scene);
     assert_int_equal(scene->proposal_count, 0);
-    scene->group.state->time_ms += READY_WITHIN_MS + TICK_IN_WINDOW_MS;
-    scene->group.wall_ms += READY_WITHIN_MS + TICK_IN_WINDOW_MS;
+    scene->group.state->time_ms += READY_WITHIN_MS + RIGHT_CLOCKS_APART_MS;
+    scene->group.wall_ms += READY_WITHIN_MS + RIGHT_CLOCKS_APART_MS;
     scene_pass_ms(scene, 1000);
     scene_turn(scene);
     scene_commit(scene, COMMAND_OUTCOME);

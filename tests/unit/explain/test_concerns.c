@@ -627,15 +627,11 @@ TEST(test_without_a_quorum_no_command_is_offered_that_needs_one, SHOWN) {
     expect_text("concerns.1.command", "noctuactl nodes");
 }
 
-TEST(test_a_halt_names_only_a_node_that_is_outvoted, SHOWN) {
+TEST(test_a_halt_says_that_no_majority_agrees, SHOWN) {
     group.state->halted = group.input.states_differ = true;
     show_status(LEADER_PLACE);
     expect_text("concerns.0.text", "nodes hold different states, and no majority agrees. "
                                    "Start the silent nodes; when they agree");
-    group.input.differing_node_id = group.state->nodes[1].id;
-    show_status(LEADER_PLACE);
-    expect_text("concerns.0.text",
-                "the state of n2 differs from the majority's. Upgrade or replace that node, then");
 }
 
 TEST(test_a_damaged_state_is_told_for_five_minutes, SHOWN) {

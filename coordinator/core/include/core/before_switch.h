@@ -3,7 +3,6 @@
  *   - In which regions may the runbook have left a store writable?
  *   - Must its run wait because of a pause?
  *   - May a program of an earlier run still be running?
- * The state remembers these facts from feature level 4 on.
  *
  * See "before_switch" in docs/internals/protocol.md. */
 #ifndef CORE_BEFORE_SWITCH_H
@@ -20,7 +19,7 @@ uint32_t before_switch_stray_region(const struct service *service);
  * start of a program that never began. */
 bool before_switch_is_under_pause(const struct state *state, const struct run *run);
 /* Whether the run may begin no step, because users write to the old primary again and the step
- * might demote that primary. The rule gives this reason only from feature level 6 on. */
+ * might demote that primary. */
 bool before_switch_spares_writes(const struct state *state, const struct run *run);
 /* Whether a move's run of `before_switch` is waiting between two of its steps because of an
  * operator's pause. The run's timeout is suspended during that wait. */

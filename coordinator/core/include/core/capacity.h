@@ -15,10 +15,9 @@ uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t c
 /* Returns how many of the `wanted` replicas must be ready before a failover sends users to them. */
 uint32_t capacity_enough(const struct spec_capacity *capacity, uint32_t wanted);
 
-/* Whether the region is a cold standby of the service (from feature level 3 on). A standby is cold
- * if all of these are true:
+/* Whether the region is a cold standby of the service. A standby is cold
+ * if both of these are true:
  *   - one of the service's capacities has `standby: 0`, so it may run no replicas there;
- *   - below feature level 6, the service has no replica set;
  *   - every critical check of the region has `standby: skip`.
  * No check can show that an idle cold standby works. So a move first scales it up, and then waits
  * for its checks to pass. */
@@ -60,7 +59,7 @@ uint32_t capacity_of_step(const struct spec_service *spec, const struct step *st
 uint32_t capacity_still_raised(const struct service *service, uint32_t region);
 
 /* Whether a new execution of this kind may continue the unfinished `scale` steps of the move that
- * it replaces. From feature level 3 on, a repair, a readmission or an adoption may do so, provided
+ * it replaces. A repair, a readmission or an adoption may do so, provided
  * that its region `to` is the active region. */
 bool capacity_may_continue(const struct state *state, uint32_t service, enum execution_kind kind,
                            uint32_t to);
@@ -73,12 +72,5 @@ bool capacity_only_continues(const struct execution *execution);
  * numbers too, but may lack the requests of service->execution, the open or last execution. The
  * result includes those requests. */
 struct raise capacity_last_raise(const struct state *state, uint32_t service);
-
-/* Called when the group reaches feature level 3. For each service without an open execution,
- * forgets how many replicas its last move asked for (the field `asked` of struct raise). Below
- * level 3, people were free to scale down after a move, so Noctua must not now report those
- * replicas as missing. The field `unmet`, which records requests whose replicas never all became
- * ready, is kept. */
-void capacity_forget_old_raises(struct state *state);
 
 #endif

@@ -445,6 +445,11 @@ static inline bool execution_is_open(const struct execution *execution) {
     return execution->phase != EXECUTION_NONE && execution->phase != EXECUTION_ENDED;
 }
 
+/* Whether the execution is a failover or a switchover, open or ended. */
+static inline bool execution_is_move(const struct execution *execution) {
+    return execution->phase != EXECUTION_NONE && execution_kind_moves(execution->kind);
+}
+
 /* Whether the execution is open, and does more than scale a standby. */
 static inline bool execution_is_disturbing(const struct execution *execution) {
     return execution_is_open(execution) && !execution_kind_scales_standby(execution->kind);

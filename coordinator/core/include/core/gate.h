@@ -213,10 +213,6 @@ bool gate_is_skippable(enum gate gate);
 bool gate_is_of_database(enum gate gate);
 /* Whether the gate applied to the move whose reading this is. */
 bool gate_applies(enum gate gate, const struct gate_reading *reading);
-/* Copies gates into a log entry. A gate about watched databases that doesn't apply is left empty,
- * because nodes below feature level 5 refuse an entry with more gates than they know. */
-void gates_copy_for_log(struct gate_reading to[GATE_COUNT],
-                        const struct gate_reading from[GATE_COUNT]);
 /* Returns the gate whose name is `text`, such as "mode", or GATE_COUNT if there is no such gate. */
 enum gate gate_from_word(const char *text);
 

@@ -139,17 +139,13 @@
 /* The decision for an automatic move cites a TICK entry, which dates its evidence. The move must
  * begin, that is, commit its first INTENT entry, within this time after that TICK. */
 #define BEGIN_WITHIN_MS 10000
-/* A decision to fail over cites the last TICK entry. Below feature level 4, the leader makes that
- * decision only if the TICK is at most this old. */
-#define TICK_IN_WINDOW_MS 7000
+/* The most by which committed time and the clocks that are considered right may differ. */
+#define RIGHT_CLOCKS_APART_MS 7000
 
 /* The longest `interval` of a critical check, unless the service's mode is `observe`. There is a
  * limit because the interval determines how old the evidence for a move can be. */
-#define CRITICAL_INTERVAL_MAX_MS 30000 /* from feature level 4 on */
-/* A stricter limit for a check's `interval`. Unless the service's mode is `observe`, it applies in
- * two cases:
- *   - Below feature level 4, it applies to every critical check.
- *   - At every level, it applies to the check of a replica set.
+#define CRITICAL_INTERVAL_MAX_MS 30000
+/* A stricter limit for the `interval` of a replica set's check, unless the mode is `observe`.
  * The timeout of a replica set's check must be shorter than its interval, so this limit keeps that
  * timeout short too. That matters because a move may have to wait for one such timeout before it
  * begins, if a member hangs. */

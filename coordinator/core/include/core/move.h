@@ -8,8 +8,8 @@
 #include "core/command.h"
 #include "core/standing.h"
 
-/* Why state_apply would refuse a step. From feature level 5 on, the only reason is HOLD_DOWN, and
- * only for the records. */
+/* Why state_apply would refuse a step. The only reason is HOLD_DOWN, and only for the records.
+ * The other reasons hold only the moves of old logs (core/past/). */
 enum move_hold {
     HOLD_NONE,
     HOLD_PREPARING, /* the origin is alive, so the move waits for the destination's replicas */
@@ -36,7 +36,7 @@ bool move_keeps_users_in(const struct state *state, uint32_t service, uint32_t r
 
 /* Whether Noctua may replace the service's last move with a TURN entry. It never replaces a
  * person's failover, a person's move of a half-moved service, a move whose check of the destination
- * was skipped, or a move that forces a config. Always false below feature level 5. */
+ * was skipped, or a move that forces a config. */
 bool move_may_be_replaced(const struct service *service);
 /* Whether the move still has to take the users or the active region away from where they are. */
 bool move_is_leaving(const struct service *service);
@@ -90,8 +90,8 @@ bool move_has_redirected(const struct service *service);
 /* Whether ending the open move now would leave the service half-moved. */
 bool move_would_leave_parts(const struct service *service);
 bool move_is_persons_failover(const struct execution *execution);
-/* Whether the open move reacts to the health of its destination. It doesn't below feature level 4,
- * while it is being cancelled, or if a person has skipped the gate `target_healthy`. */
+/* Whether the open move reacts to the health of its destination. It doesn't while it is being
+ * cancelled, or if a person has skipped the gate `target_healthy`. */
 bool move_follows_standings(const struct execution *execution);
 
 #endif

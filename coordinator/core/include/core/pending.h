@@ -109,7 +109,6 @@ bool step_fence_is_overwritten(const struct state *state, uint32_t service, uint
                                const char *fence);
 
 /* Whether `fence`, which was read at the latch, was written by a late request of an earlier move.
- * From feature level 4 on.
  *
  * A move that replaces another move doesn't first settle the old move's debt at the latch. The
  * requests of both moves may therefore expect the same S3 object, and only the first to arrive
@@ -127,11 +126,11 @@ bool step_is_of_set(const struct state *state, uint32_t service, uint32_t step);
 /* Whether a run of a runbook must wait for the service's open operation before the run starts its
  * next step. `run_moves` is true if that step would move the service.
  *
- * From feature level 3 on, an operation that only waits for DNS delays only steps that would move
+ * An operation that only waits for DNS delays only steps that would move
  * the service. Other steps go ahead, because Route 53's API may be down for hours. */
 bool state_holds_runs(const struct state *state, uint32_t service, bool run_moves);
 /* Whether the run's current step has started a move that is complete except for its DNS changes,
- * and whose users the latch has already sent to the destination. From feature level 3 on, the
+ * and whose users the latch has already sent to the destination. The
  * leader may then end the run's step without waiting for DNS. */
 bool run_move_is_latched(const struct state *state, const struct run *run);
 /* Whether this run must wait before it starts a step of this kind. Most runs wait for the service's

@@ -34,16 +34,15 @@ enum source_silence {
     SILENCE_DENIED,
     SILENCE_OWN, /* the node can't send the query, because it lacks credentials or a file */
     SILENCE_OTHER_ACCOUNT, /* the alarm that the node finds isn't in the account of the ARN */
-    /* Below feature level 4, each of the following is reported as the code beside it. */
-    SILENCE_NO_NUMBER,     /* BAD_QUESTION */
-    SILENCE_NO_RIGHT,      /* DENIED */
-    SILENCE_QUERY_REFUSED, /* BAD_QUESTION */
-    SILENCE_LONG_ANSWER,   /* BAD_ANSWER */
+    SILENCE_NO_NUMBER,
+    SILENCE_NO_RIGHT,
+    SILENCE_QUERY_REFUSED,
+    SILENCE_LONG_ANSWER,
     SOURCE_SILENCE_COUNT
 };
 
-/* Problems with the checks of one region, about which `noctuactl ready` warns. From feature level 3
- * on. Checks are identified by their index in the service. */
+/* Problems with the checks of one region, about which `noctuactl ready` warns. Checks are
+ * identified by their index in the service. */
 struct report_checks {
     /* For each check, why the node ignores it (enum source_silence). A node of a later version may
      * send values that this version doesn't know. */
@@ -67,20 +66,19 @@ struct report_opinion {
      * probe starts, the node notes the last log index that it has applied. `first_index` was noted
      * for the first probe of the series, and `last_index` for the last.
      *
-     * From feature level 4 on, the last failed probe is treated as current until the next probe's
+     * The last failed probe is treated as current until the next probe's
      * result is overdue. During that time, `last_index` is the node's newest applied index
      * (probe/opinions.c). */
     uint64_t first_index, last_index;
     uint32_t failing_ms; /* how long the check `worst_check` has been failing */
     /* That check has failed since the node's first probe, and so perhaps for longer than
-     * `failing_ms`. From feature level 5 on. */
+     * `failing_ms`. */
     bool began_unseen;
-    /* The region's other critical checks pass. From feature level 5 on. */
+    /* The region's other critical checks pass. */
     bool fails_alone;
     char worst_check[NAME_SIZE];
     /* Why the check `worst_check` failed, as a short word from probe_result_text. */
     char worst_code[24];
-    /* From feature level 3 on: */
     enum opinion_errors errors;
     /* True if far fewer probes fail in this opinion's region than in the active region
      * (core/errors.h). */
@@ -92,12 +90,12 @@ struct report_opinion {
     uint32_t errors_percent;
     uint32_t errors_day_percent; /* the highest errors_percent of the last 24 hours */
     struct report_checks checks;
-    /* What the node got when it requested `public_url` in this region. From feature level 4 on. */
+    /* What the node got when it requested `public_url` in this region. */
     struct url_finding public_url[URL_FAMILY_COUNT];
     /* The users' region is voted down, but a request for `public_url` at its own address has begun
-     * since then, and has worked within the last seconds. From feature level 6 on. */
+     * since then, and has worked within the last seconds. */
     bool url_works;
-    /* What the node has read from the service's watched databases here. From feature level 5 on. */
+    /* What the node has read from the service's watched databases here. */
     struct database_reading databases[DATABASE_MAX];
 };
 
@@ -111,7 +109,7 @@ struct report_program {
     uint64_t run;
     uint32_t step, retry;
     /* The phase is RUN_STEP_STARTED while the program runs, and afterwards DONE, FAILED or UNKNOWN.
-     * From feature level 3 on, the node may also report RUN_STEP_WAITING. It then promises that the
+     * The node may also report RUN_STEP_WAITING. It then promises that the
      * program never began, and that only a new log entry can start it. */
     enum run_step_phase phase;
     char detail[REASON_SIZE];
@@ -135,27 +133,20 @@ struct report {
      * services and regions refer to that revision. */
     uint64_t applied_index, spec_index;
     uint64_t wall_ms;
-    /* The field `digest` is a hash of the node's state just after the node applied the log entry
-     * `digest_index`. If there is no hash yet, `digest_index` is 0. Only groups below feature
-     * level 4 need it (replica/audit.c). */
-    uint64_t digest_index;
-    uint8_t digest[32];
     uint32_t feature_level; /* the highest level that the node supports */
     char region[NAME_SIZE];
     uint8_t storage[16];
     char version[24];
     uint32_t control_reachable, control_total;
     uint32_t certificate_days;
-    /* Why the node doesn't use the certificate files on its disk, or "". From feature level 4 on.
+    /* Why the node doesn't use the certificate files on its disk, or "".
      */
     char certificate_trouble[REASON_SIZE];
-    /* The next four fields are sent from feature level 5 on. */
     char expiring[24];      /* what ends after `certificate_days`, such as "revocation list" */
     bool has_refused_files; /* `certificate_trouble` is about files that a restart would load */
     bool has_broken_config; /* the configuration file is missing, or has an error */
     bool has_older_crl;     /* the node has used a newer revocation list than its present list */
-    /* A changed configuration key that the last reload couldn't apply, or "". From feature level 6
-     * on. */
+    /* A changed configuration key that the last reload couldn't apply, or "". */
     char key_for_restart[32];
     char unread_secret[32]; /* the configuration key whose secret the node can't read, or "" */
     /* A node asks the leader for leases through its reports. This number identifies the request,
@@ -167,19 +158,16 @@ struct report {
     struct report_program programs[REPORT_PROGRAM_MAX];
     uint32_t program_count;
     /* For each runbook, a bitmask of the steps whose programs this node can't start. The index is
-     * service * RUNBOOK_MAX + runbook. From feature level 3 on. */
+     * service * RUNBOOK_MAX + runbook. */
     uint32_t lacking_programs[SERVICE_MAX * RUNBOOK_MAX];
-    /* The causes for the first of those programs, unless they are simply missing. From feature
-     * level 4 on. */
+    /* The causes for the first of those programs, unless they are simply missing. */
     struct report_program_fault program_faults[REPORT_PROGRAM_FAULT_MAX];
     uint32_t program_fault_count;
-    /* For each service, an enum mongo_login_fault. From feature level 4 on. */
+    /* For each service, an enum mongo_login_fault. */
     uint32_t login_faults[SERVICE_MAX];
-    /* True if the node's disk has no room for another segment of the Raft log. From feature level 3
-     * on. */
+    /* True if the node's disk has no room for another segment of the Raft log. */
     bool disk_is_full;
-    /* True if the node was bootstrapped with other members than the group has. From feature level 4
-     * on. */
+    /* True if the node was bootstrapped with other members than the group has. */
     bool has_other_members;
     /* True if the report says which nodes and outside systems the node can reach (core/reach.h).
      * Reports do so from feature level 3 on. If it is false, the next five fields are empty. */
@@ -192,7 +180,7 @@ struct report {
     uint32_t route_count;
     /* A bitmask of the regions in which this node has so many control hosts that it depends on
      * them. If such a region died, the node would reach too few control hosts. It would then
-     * distrust its own network, and abstain (vote "unknown"). From feature level 3 on. */
+     * distrust its own network, and abstain (vote "unknown"). */
     uint32_t abstains_without;
     uint32_t service_count, region_count; /* how much of the following arrays is used */
     struct report_window windows[SERVICE_MAX];
@@ -248,9 +236,6 @@ struct policy_input {
     struct newest_fence {
         uint64_t incarnation, epoch;
     } newest_fences[SERVICE_MAX];
-    /* Bitmasks of the services that keep the group below FEATURE_SUCCESSORS, from which on it might
-     * give them up: a target has a newer group's fence, or the fences haven't been read. */
-    uint64_t newer_fenced, unread_fenced;
     /* stray_zones[s][r] is a bitmask of the DNS zones in which records of service s wrongly point
      * to region r, instead of the active region. A zone's bit is set only if all its wrong records
      * point to r. Only zones that this leader has read since the service's last operation are
@@ -261,15 +246,11 @@ struct policy_input {
      * expired. It is 0, except when the module `explain` works out in advance what would happen
      * after a failure. */
     uint32_t absent_nodes;
-    /* If `states_differ`, the nodes' states differed after the entry `difference_index`, and the
-     * leader can't replace the wrong one. `differing_node_id` is 0 if no majority agrees. */
+    /* If `states_differ`, the nodes' states differed after the entry `difference_index`, and no
+     * majority agrees. */
     bool states_differ;
-    uint64_t difference_index, differing_node_id;
+    uint64_t difference_index;
 };
-
-/* Whether the group stays below FEATURE_SUCCESSORS although every node supports that level. An
- * upgrade must not take a service from its users. */
-bool policy_level_waits(const struct state *state, const struct policy_input *input);
 
 /* Returns the node's report, and sets *ret_late_ms to the time since it arrived. Returns NULL if
  * there is no report, or if the report is about another spec or older than REPORT_EXPIRE_MS. */

@@ -14,8 +14,7 @@ struct lost_link {
     /* How long the reporting node has had no connection to the node `node_id`. It is at most the
      * reporting node's uptime. */
     uint64_t for_ms;
-    /* True if the key `peers` of the reporting node's file lacks that node. From feature level 4
-     * on. */
+    /* True if the key `peers` of the reporting node's file lacks that node. */
     bool is_not_in_peers;
 };
 

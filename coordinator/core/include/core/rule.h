@@ -208,9 +208,6 @@ void situation_read_without_move(const struct state *state, const struct policy_
  * updates the deadlines and other notes of the last ruling, and chooses a failover's destination if
  * a confirm window is open. `ret` must not be situation->last. */
 void rule_judge(const struct situation *situation, struct ruling *ret);
-/* Clears the fields of a new ruling that are too new for the group's feature level, because older
- * nodes couldn't read them. */
-void rule_fit_to_level(const struct state *state, struct ruling *ruling);
 /* Returns the destination that a failover would get if it were decided now, or NONE_INDEX. Fills
  * `lacks` with the reason why each region is ruled out, or REASON_NONE. Assumes that the users'
  * region is dead, unless it is suspected only because of errors (too many failed probes), or its

@@ -93,8 +93,8 @@ struct ruling {
      * remaining steps wait for. Otherwise it says why the rule wants the service in another region.
      * A later version may give a value that this version doesn't know. */
     uint32_t reason;
-    /* The number of the row of the rule that gives `reason` (core/rule_rows.h). It is 0 below
-     * FEATURE_RULE_ROWS. A later version may give a number that this version doesn't know. */
+    /* The number of the row of the rule that gives `reason` (core/rule_rows.h).
+     * A later version may give a number that this version doesn't know. */
     uint32_t row;
     /* These are set if the rule wants the service in another region (`to`) than the open move's
      * destination. `differs_ms` is the time since which that has been so, and `turn_ms` is the time
@@ -106,7 +106,7 @@ struct ruling {
     /* Reasons that the person who ordered this switchover has accepted, as a mask of REASON_BIT
      * values. They don't hold the move up. */
     uint32_t waived;
-    /* The next seven fields are set from feature level 6 on. The first three are the facts of the
+    /* The next three fields are the facts of the
      * same names in struct situation, so that every node can tell people of them. */
     bool url_works, url_outlives_database, has_old_primary;
     /* `url_works` has been true since the users' region was last voted alive. The region's checks

@@ -19,7 +19,7 @@ enum standing {
     /* The region has been down for less than the time `confirm`, or it is a cold standby that is
      * still starting. */
     STANDING_FAILING,
-    /* The region has been down for at least the time `confirm`. From feature level 4 on. */
+    /* The region has been down for at least the time `confirm`. */
     STANDING_DEAD
 };
 

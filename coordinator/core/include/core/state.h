@@ -546,7 +546,7 @@ struct state {
 };
 
 /* Whether the group's committed feature level has the feature. */
-static inline bool state_has(const struct state *state, enum feature feature) {
+static inline bool state_has(const struct state *state, uint32_t feature) {
     return level_has(state->feature_level, feature);
 }
 
@@ -590,7 +590,7 @@ const char *override_kind_text(enum override_kind kind);
  * takes tens of MiB of address space, most of which is never touched. */
 void state_init(struct state *state);
 
-/* Whether the node was removed from the group, at FEATURE_REMOVED_NODES or later. */
+/* Whether the node was removed from the group. Releases before 0.7.0 didn't record that. */
 bool state_has_removed(const struct state *state, uint64_t node_id);
 /* These three functions return an index into state->nodes or state->services, or NONE_INDEX. */
 uint32_t state_find_node(const struct state *state, uint64_t id);
