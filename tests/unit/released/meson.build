@@ -20,6 +20,28 @@ foreach name : ['logs']
   )
 endforeach
 
+# Linked whole, so that it replaces libcore, and has the conditions that apply never reaches too.
+core_with_conditions = static_library(
+  'core_with_conditions',
+  core_sources,
+  c_args: ['-include', meson.current_source_dir() / 'conditions.h'],
+  include_directories: include_directories('../../../coordinator/core', '../../../coordinator/core/include'),
+  dependencies: base_dep,
+  override_options: ['optimization=0'], # compiles sooner, and keeps every condition
+)
+test(
+  'released-guard',
+  executable(
+    'test-released-guard',
+    'guard.c',
+    link_whole: core_with_conditions,
+    dependencies: recorded_log_dep,
+  ),
+  args: recorded_logs,
+  suite: 'unit',
+  timeout: 300,
+)
+
 test(
   'released-record',
   executable(
@@ -31,5 +53,18 @@ test(
     dependencies: recorded_log_dep,
   ),
   args: meson.current_build_dir() / 'scene',
+  suite: 'unit',
+)
+
+test(
+  'released-conversion',
+  executable(
+    'test-released-conversion',
+    'test_conversion.c',
+    link_with: core_group,
+    include_directories: include_directories('../core'),
+    dependencies: recorded_log_dep,
+  ),
+  args: recorded_logs,
   suite: 'unit',
 )
