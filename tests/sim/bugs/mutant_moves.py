@@ -76,11 +76,11 @@ HOLDS = {
     "repair-held": Mutant(
         "`adopt` and a person's `repair` wait for a region that is down",
         IDLE + ["liveness (16, 22)"],
-        [(MOVE, "    if (!execution->is_ruled) {\n        return execution->has_stages ?",
+        [(MOVE, "    if (past_is_old_move(execution)) {\n        return execution->has_stages ?",
           "    if (!execution_kind_moves(execution->kind) && !execution->automatic &&\n"
           "        step_kinds[kind].move_stage != MOVE_PREPARES &&\n"
           "        !standing_is_alive(standing_of(state, service, execution->to))) {\n"
-          "        return HOLD_DOWN;\n    }\n    if (!execution->is_ruled) {\n        return execution->has_stages ?")],
+          "        return HOLD_DOWN;\n    }\n    if (past_is_old_move(execution)) {\n        return execution->has_stages ?")],
         options=("--with", "setbacks"),
     ),
     "alarm-without-reason": Mutant(
@@ -121,7 +121,7 @@ DEAD_DESTINATION = {
     "debts-hold-cut-over": Mutant(
         "the cut-over of a failover waits for debts at zones",
         IDLE + ["steps in their order (15)"],
-        [(CORE + "plan.c", "state_has(state, FEATURE_FAILOVER_PASSES_DEBTS) ||", "false ||")],
+        [(CORE + "plan.c", "!past_waits_for_zone_debts(state, service, to)", "false")],
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "edited-records-leave": Mutant(

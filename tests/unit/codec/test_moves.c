@@ -18,45 +18,6 @@ static void restore(struct group *group) {
     free(read);
 }
 
-TEST(test_at_level_4_an_approved_undo_and_its_paused_run_come_back, PLAY) {
-    struct group *group = play_open(WITH_COLD | WITH_RUNBOOK);
-    group->state->feature_level = group->supports = 4;
-    struct command *approval = group_new(COMMAND_APPROVE);
-    play_failover_for_errors(group);
-    play_vote(group, WEST, OPINION_UP);
-    assert_int_equal(play_run_step(group, play_begin_run(group), RUN_STEP_STARTED), CORE_OK);
-    group_service(group)->program.node_id = INT64_MAX; /* real ids are hashes of 63 bits */
-    play_kill(group, WEST);
-    approval->choice = (struct command_choice){
-        .service = "nocturnal", .to = "us-east-1", .epoch = group_service(group)->epoch + 1};
-    assert_int_equal(group_do(group, approval), CORE_OK);
-    restore(group);
-    assert_int_equal(play_turn(group, EAST), CORE_OK);
-    const struct run *run = play_begin_run(group);
-    assert_int_equal(group_override(group, OVERRIDE_PAUSE, "", 0), CORE_OK);
-    assert_true(run->of_undo && run->paused_wall_ms != 0 && group_execution(group)->is_counted);
-    assert_true(group_service(group)->failed_start_ms[WEST] != 0);
-    restore(group);
-    play_lift(group, OVERRIDE_PAUSE, "");
-    play_on(group);
-    assert_int_equal(lease_region(group->state, 0), EAST);
-}
-
-TEST(test_at_level_4_a_takeover_and_its_debt_come_back, PLAY) {
-    struct group *group = play_open(WITH_MORE_REGIONS);
-    group->state->feature_level = group->supports = 4;
-    play_order(group, EXECUTION_SWITCHOVER, WEST);
-    play_on(group);
-    play_order(group, EXECUTION_SWITCHOVER, NORTH);
-    play_until_sent(group, STEP_DNS);
-    play_failover(group);
-    assert_int_equal(group_execution(group)->turn, TURN_TAKEOVER);
-    assert_int_equal(move_users_region(group_service(group)), WEST);
-    restore(group);
-    play_on(group);
-    assert_int_equal(group_execution(group)->result, RESULT_DONE);
-}
-
 TEST(test_a_ruling_and_the_undo_that_follows_it_come_back, PLAY) {
     struct group *group = play_open(WITH_COPIES | WITH_RUNBOOK);
     play_failover(group);
