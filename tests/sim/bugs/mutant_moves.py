@@ -80,7 +80,8 @@ HOLDS = {
           "    if (!execution_kind_moves(execution->kind) && !execution->automatic &&\n"
           "        step_kinds[kind].move_stage != MOVE_PREPARES &&\n"
           "        !standing_is_alive(standing_of(state, service, execution->to))) {\n"
-          "        return HOLD_DOWN;\n    }\n    if (past_is_old_move(execution)) {\n        return execution->has_stages ?")],
+          "        return HOLD_DOWN;\n    }\n"
+          "    if (past_is_old_move(execution)) {\n        return execution->has_stages ?")],
         options=("--with", "setbacks"),
     ),
     "alarm-without-reason": Mutant(
