@@ -70,7 +70,8 @@ uint32_t capacity_warming_region(const struct state *state, uint32_t service) {
 
 bool capacity_is_being_left(const struct service *service, uint32_t region) {
     const struct execution *execution = &service->execution;
-    return execution->has_stages && execution_is_open(execution) && region != execution->to &&
+    return execution_has_stages(execution) && execution_is_open(execution) &&
+           region != execution->to &&
            (region == execution->from || region == move_users_region(service));
 }
 

@@ -4,7 +4,7 @@
 
 bool step_leaves_debt(const struct execution *execution, const struct step *step) {
     bool gives_way = execution->after_recovery || step_is_latch(step) ||
-                     execution_is_own_repair(execution) || execution->has_stages;
+                     execution_is_own_repair(execution) || execution_is_move(execution);
     return gives_way && step_is(step->kind, CLASS_FENCED) && !step_is_ended(step->phase) &&
            step->attempts > 0;
 }

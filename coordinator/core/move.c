@@ -80,7 +80,7 @@ bool move_is_persons_failover(const struct execution *execution) {
 }
 
 bool move_follows_standings(const struct execution *execution) {
-    return execution->has_stages && execution_is_open(execution) &&
+    return execution_has_stages(execution) && execution_is_open(execution) &&
            execution->phase != EXECUTION_CANCELLING &&
            (execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;
 }
@@ -111,8 +111,8 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
     assert(service < SERVICE_MAX);
     const struct execution *execution = &state->services[service].execution;
     if (past_is_old_move(execution)) {
-        return execution->has_stages ? level4_hold_of(state, service, kind)
-                                     : old_move_hold_of(state, service, kind);
+        return execution_has_stages(execution) ? level4_hold_of(state, service, kind)
+                                               : old_move_hold_of(state, service, kind);
     }
     bool redirects = step_kinds[kind].move_stage == MOVE_REDIRECTS;
     return redirects && sends_users_to_down_region(state, service) ? HOLD_DOWN : HOLD_NONE;
@@ -121,7 +121,7 @@ enum move_hold move_hold_of(const struct state *state, uint32_t service, enum st
 enum allowance move_allowance(const struct service *service) {
     const struct execution *execution = &service->execution;
     const struct ruling *ruling = &service->ruling;
-    if (!execution->is_ruled || execution->phase == EXECUTION_CANCELLING) {
+    if (!execution_is_ruled(execution) || execution->phase == EXECUTION_CANCELLING) {
         return ALLOW_ALL;
     }
     return ruling->epoch == execution->epoch ? ruling->allowance : ALLOW_PREPARING;
@@ -160,7 +160,7 @@ bool move_may_be_replaced(const struct service *service) {
                                ? execution->phase == EXECUTION_RUNNING
                                : execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;
     /* A new spec may have removed the destination of a move that has lapsed. */
-    return execution->is_ruled && execution->to != NONE_INDEX &&
+    return execution_is_ruled(execution) && execution->to != NONE_INDEX &&
            (has_lapsed_takeover(service) || (is_up_to_noctua && move_follows_standings(execution) &&
                                              execution_find_step(execution, STEP_FORCE) == NULL));
 }
@@ -200,7 +200,7 @@ bool move_may_turn_to(const struct state *state, uint32_t service, uint32_t regi
 }
 
 bool move_turn_only_ends(const struct service *service, uint32_t region) {
-    return service->execution.is_ruled && region == service->active &&
+    return execution_is_move(&service->execution) && region == service->active &&
            region == move_users_region(service) && !move_would_leave_parts(service);
 }
 

@@ -168,8 +168,8 @@ static uint32_t region_of_open_run(const struct state *state, uint32_t service) 
 void before_switch_note_switch(struct apply *a, uint32_t service) {
     struct service *s = &a->state->services[service];
     const struct execution *execution = &s->execution;
-    bool has_run =
-        execution->has_stages && execution_find_step(execution, STEP_BEFORE_SWITCH) != NULL;
+    bool has_run = execution_has_stages(execution) &&
+                   execution_find_step(execution, STEP_BEFORE_SWITCH) != NULL;
     /* An adoption clears the set of regions that may be writable, because the person who adopts the
      * service thereby states that it runs in this region alone. But that person can't know
      * what a program that is still running will do. */
@@ -243,7 +243,8 @@ bool before_switch_is_under_pause(const struct state *state, const struct run *r
     }
     const struct execution *execution =
         &state->services[state_find_service(state, run->service)].execution;
-    return execution->has_stages && (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
+    return execution_has_stages(execution) &&
+           (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
            state_override(state, OVERRIDE_PAUSE, run->service, NULL) != NULL;
 }
 
@@ -326,7 +327,7 @@ void before_switch_begin(struct apply *a, uint32_t service, struct step *step) {
     run->epoch = execution->epoch;
     run->of_failover = execution->kind == EXECUTION_FAILOVER && !execution->hands_over;
     run->of_undo = execution->turn == TURN_UNDO && !execution->hands_over;
-    run->never_asks = execution->is_ruled && step->continue_on_failure;
+    run->never_asks = execution_is_ruled(execution) && step->continue_on_failure;
     run->doubts_from = is_from_out_of_reach(state, service, run);
     run->timeout_ms = spec->runbooks[runbook].timeout_ms;
     run->timed_wall_ms = a->command->wall_ms;

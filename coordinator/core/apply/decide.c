@@ -287,12 +287,12 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
         }
     }
     execution->has_stages = state_has(a->state, FEATURE_MOVE_RULE) && execution_kind_moves(kind);
-    if (execution->has_stages) {
+    if (execution_has_stages(execution)) {
         const struct spec_service *spec = &a->state->spec.services[service];
         execution->is_beyond_latch =
             spec_has_latch(spec) && to != spec->latch.region && to != spec->home;
         execution->is_ruled = state_has(a->state, FEATURE_RULINGS);
-        execution->has_untouched_zones = execution->is_ruled && has_untouched_zones;
+        execution->has_untouched_zones = execution_is_ruled(execution) && has_untouched_zones;
         standing_note_move(a->state, service);
     }
     struct event *event = event_add_service(a, EVENT_DECIDED, service);
@@ -371,9 +371,9 @@ enum core_error apply_decide(struct apply *a) {
     struct execution *execution =
         open_execution(a, c->service, c->to, EXECUTION_FAILOVER, c->epoch, &c->plan);
     execution->automatic = true;
-    execution->has_evidence = execution->is_ruled;
+    execution->has_evidence = execution_is_ruled(execution);
     execution->is_counted = is_exempt;
-    if (execution->has_stages) {
+    if (execution_has_stages(execution)) {
         execution->of_errors = errors_are_the_reason(a->state, c->service);
         execution->turn = a->state->services[c->service].half_moved ? TURN_TAKEOVER : TURN_NONE;
     }
@@ -513,7 +513,7 @@ enum core_error move_open(struct apply *a, const struct command_move *c,
     if (c->kind == EXECUTION_TRY) {
         tries_note_open(a, service);
     }
-    if (execution->is_ruled || !execution_is_preparing(execution)) {
+    if (execution_is_ruled(execution) || !execution_is_preparing(execution)) {
         /* The person's operation replaces any open suspicion. */
         memset(&a->state->services[service].suspect, 0, sizeof a->state->services[service].suspect);
     }

@@ -102,7 +102,7 @@ static void execution_end(struct apply *a, uint32_t service) {
     if (execution->kind == EXECUTION_STANDBY && execution->result == RESULT_DONE) {
         early_raise_forget(s, UINT32_C(1) << execution->to);
     }
-    if (execution->has_stages && has_succeeded) {
+    if (execution_is_move(execution) && has_succeeded) {
         /* The move has succeeded, so forget that DNS records may still point to an earlier region
          * (users_behind). Do so even if a person has given up a step `dns`, because that person is
          * then responsible for the records. */
@@ -129,7 +129,7 @@ static void execution_end(struct apply *a, uint32_t service) {
     } else if (execution->begun_index != 0 && !execution->withdrawn) {
         s->half_moved = execution->result == RESULT_HALF_MOVED || (s->half_moved && !has_succeeded);
     }
-    if (!execution->has_stages && execution_kind_moves(execution->kind)) {
+    if (!execution_has_stages(execution) && execution_kind_moves(execution->kind)) {
         old_move_count(a, service);
     }
     /* If the primary may be outside the active region, the service stays half-moved. A repair of
@@ -166,7 +166,7 @@ void execution_give_way(struct apply *a, uint32_t service, enum move_ending endi
     if (execution_transition_find(execution, ON_GIVE_WAY) == NULL) {
         return;
     }
-    if (execution->has_stages && !execution->withdrawn && execution_is_moving(execution)) {
+    if (execution_is_move(execution) && !execution->withdrawn && execution_is_moving(execution)) {
         execution->gave_way = true;
     }
     execution->cancelled = execution->cancelled || execution->is_of_try;
@@ -180,10 +180,11 @@ void execution_give_way(struct apply *a, uint32_t service, enum move_ending endi
         }
     }
     end_steps(a, execution, false,
-              execution->withdrawn && execution->has_stages ? WORDS_MOVE_ENDED : WORDS_NEXT_MOVE);
+              execution->withdrawn && execution_is_move(execution) ? WORDS_MOVE_ENDED
+                                                                   : WORDS_NEXT_MOVE);
     before_switch_note_step(a, service);
     execution_end(a, service);
-    if (execution->has_stages &&
+    if (execution_has_stages(execution) &&
         (execution->result == RESULT_CANCELLED || execution->result == RESULT_HALF_MOVED)) {
         struct move *move = &a->state->moves[(a->state->move_count - 1) % MOVE_MAX];
         const struct ruling *ruling = &a->state->services[service].ruling;

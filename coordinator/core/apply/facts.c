@@ -383,8 +383,8 @@ enum core_error apply_expire(struct apply *a) {
 static void date_ordered_moves(struct state *state) {
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
         struct execution *execution = &state->services[s].execution;
-        if (execution->has_stages && !execution->automatic && execution_is_open(execution) &&
-            state->tick_index < execution->decide_index) {
+        if (execution_has_stages(execution) && !execution->automatic &&
+            execution_is_open(execution) && state->tick_index < execution->decide_index) {
             execution->start_ms = state->time_ms;
         }
     }

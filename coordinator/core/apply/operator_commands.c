@@ -354,7 +354,7 @@ enum core_error apply_reject(struct apply *a) {
     struct service *s = &a->state->services[service];
     struct execution *move = &s->execution;
     bool rejects_turn =
-        move->is_ruled && s->ruling.epoch == move->epoch && s->ruling.to != move->to &&
+        execution_is_ruled(move) && s->ruling.epoch == move->epoch && s->ruling.to != move->to &&
         move_may_turn_to(a->state, service, s->ruling.to) && !move_turn_only_ends(s, s->ruling.to);
     if (rejects_turn) {
         move->is_turn_rejected = true;

@@ -108,7 +108,7 @@ static void note_step_start(struct apply *a, struct service *service, struct ste
         execution->phase = row->to;
         execution->begun_index = a->index;
     }
-    if (execution->has_stages) {
+    if (execution_has_stages(execution)) {
         step->start_index = a->index;
         level4_note_step(a->state, a->command->step.service);
     }
@@ -295,7 +295,8 @@ static enum core_error apply_accepted(struct apply *a, struct step *step) {
         struct service *service = &a->state->services[c->service];
         move_note_redirect(a->state, c->service);
         /* The records no longer follow the latch, even if the API dies before they are in sync. */
-        service->armed = service->armed && (step_is_latch(step) || !service->execution.is_ruled);
+        service->armed =
+            service->armed && (step_is_latch(step) || !execution_is_ruled(&service->execution));
     }
     return CORE_OK;
 }
@@ -432,8 +433,8 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
         return CORE_EVIDENCE;
     }
     /* The votes for a switchover's cold standby may have ended while this entry was on its way. */
-    bool lacks_votes = service->execution.is_ruled && execution_is_preparing(&service->execution) &&
-                       capacity_awaits_checks(a->state, c->service);
+    bool lacks_votes =
+        execution_is_preparing(&service->execution) && capacity_awaits_checks(a->state, c->service);
     if (step->kind == STEP_CAPACITY && c->outcome == STEP_DONE &&
         (lacks_votes || capacity_objection(a->state, c->service) != NULL)) {
         return CORE_GATE;
@@ -507,11 +508,11 @@ static enum core_error apply_switch(struct apply *a, struct service *service, st
     (void)TEXT_COPY(event->to, region_name(a->state, service->execution.to));
     bool stays = service->active == service->execution.to;
     before_switch_note_switch(a, c->service);
-    if (service->execution.has_stages) {
+    if (execution_has_stages(&service->execution)) {
         uint32_t users = move_users_region(service);
         service->users_behind = users == service->execution.to ? 0 : UINT32_C(1) << users;
     }
-    if (service->execution.is_ruled && !stays) {
+    if (execution_is_move(&service->execution) && !stays) {
         /* A confirm window can be open during a switchover. Its region is no longer active. */
         memset(&service->suspect, 0, sizeof service->suspect);
     }

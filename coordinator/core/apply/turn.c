@@ -65,7 +65,7 @@ enum core_error apply_ruling(struct apply *a) {
     if (ended != NULL) {
         ended->ruled_loss_ms = RULING_LOSS_UNKNOWN;
     }
-    if (s->execution.is_ruled && s->ruling.to == s->execution.to) {
+    if (execution_is_ruled(&s->execution) && s->ruling.to == s->execution.to) {
         /* The trouble for which a person has approved a turn is over. */
         memset(s->execution.approved_by, 0, sizeof s->execution.approved_by);
         s->execution.approved_to = 0;

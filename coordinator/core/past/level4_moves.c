@@ -15,7 +15,7 @@
 #include "words.h"
 
 static bool follows_level4(const struct execution *execution) {
-    return execution->has_stages && !execution->is_ruled;
+    return execution_has_stages(execution) && !execution_is_ruled(execution);
 }
 
 /* Whether the execution is a failover that was caused by errors (too many failed probes), and is
@@ -279,7 +279,7 @@ void level4_end_if_due(struct apply *a, uint32_t service) {
         memset(execution->approved_by, 0, sizeof execution->approved_by);
         execution->approved_to = 0;
     }
-    if (!execution->has_stages) {
+    if (!execution_has_stages(execution)) {
         old_move_note_time(a, service);
     } else if (level4_way_out_of(a->state, service) == WAY_END) {
         note_failed_start(a->state, service);
@@ -329,7 +329,7 @@ void level4_turn(struct apply *a) {
 bool level4_gives_way(const struct service *service, bool automatic) {
     const struct execution *execution = &service->execution;
     const struct step *force = execution_find_step(execution, STEP_FORCE);
-    if (!execution->has_stages || execution->to != service->active ||
+    if (!execution_has_stages(execution) || execution->to != service->active ||
         debts_count(service) >= DEBT_MAX || (force != NULL && !step_is_ended(force->phase))) {
         return false;
     }
@@ -383,7 +383,7 @@ const char *level4_capacity_objection(const struct state *state, uint32_t servic
 bool level4_keeps_lease(const struct execution *execution) {
     const struct step *lease = execution_find_step(execution, STEP_LEASE);
     bool leaves_living = execution->kind == EXECUTION_SWITCHOVER || execution->of_errors;
-    return execution_is_preparing(execution) || (execution->has_stages && leaves_living &&
+    return execution_is_preparing(execution) || (execution_has_stages(execution) && leaves_living &&
                                                  lease != NULL && lease->phase == STEP_WAITING);
 }
 

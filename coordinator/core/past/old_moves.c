@@ -48,12 +48,13 @@ void old_move_note_time(struct apply *a, uint32_t service) {
 
 bool old_move_keeps_users(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
-    return !s->execution.has_stages && votes_say_alive(state, service, s->active);
+    return !execution_has_stages(&s->execution) && votes_say_alive(state, service, s->active);
 }
 
 bool old_move_is_uncounted(const struct execution *execution) {
-    return !execution->has_stages && execution_is_open(execution) && execution->automatic &&
-           execution->begun_index != 0 && execution_kind_moves(execution->kind);
+    return !execution_has_stages(execution) && execution_is_open(execution) &&
+           execution->automatic && execution->begun_index != 0 &&
+           execution_kind_moves(execution->kind);
 }
 
 bool old_move_only_raises(const struct service *service) {

@@ -32,11 +32,8 @@ void past_raise_level(struct state *state, uint32_t level);
  * that name the value, or NULL. */
 const char *past_find_new_value(const struct spec_service *service, uint32_t level);
 
-/* --- rules.c: each function is false at the floor and above, unless it concerns an old move --- */
+/* --- rules.c: each function is false at the floor and above, and has one caller --- */
 
-/* Whether the execution is a move that began below level 5, open or ended. Such a move follows
- * level4_moves.c or old_moves.c, until FEATURE_CONVERTED_MOVES converts it. */
-bool past_is_old_move(const struct execution *execution);
 /* Whether a standby of this service can't be cold. */
 bool past_lacks_cold_standbys(const struct state *state, const struct spec_service *spec);
 /* Whether a repair, readmission or adoption drops the scaling up of the move that it replaces. */
@@ -57,9 +54,20 @@ bool past_holds_runs_for_dns(const struct state *state);
 bool past_ignores_clocks_set_back(const struct state *state);
 /* Whether the state keeps only RUN_KEPT_MAX runs, open or ended. */
 bool past_keeps_few_runs(const struct state *state);
+
+/* --- conditions with several callers: tests/unit/released/conditions.h guards each call --- */
+
+/* Whether the execution is a move that began below level 5, open or ended. Such a move follows
+ * level4_moves.c or old_moves.c, until FEATURE_CONVERTED_MOVES converts it. */
+static inline bool past_is_old_move(const struct execution *execution) {
+    return execution_is_move(execution) && !execution_is_ruled(execution);
+}
+
 /* Whether this view of a replica set is judged without regard to delayed members, to skipped
  * majorities and to the old side of a forced config. A view keeps the level at which it was made.
  */
-bool past_lacks_set_safeguards(const struct mongo_view *view);
+static inline bool past_lacks_set_safeguards(const struct mongo_view *view) {
+    return !level_has(view->feature_level, FEATURE_SET_SAFEGUARDS);
+}
 
 #endif

@@ -62,7 +62,7 @@ static void add_stages(struct state *state, uint32_t service) {
  * evidence for another destination, and a move that was counted isn't counted again. */
 static void convert_move(struct state *state, uint32_t service) {
     struct execution *execution = &state->services[service].execution;
-    bool had_stages = execution->has_stages;
+    bool had_stages = execution_has_stages(execution);
     execution->has_stages = execution->is_ruled = true;
     if (!execution_is_open(execution)) {
         return;

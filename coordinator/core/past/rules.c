@@ -1,10 +1,6 @@
 /* How the rules that apply shares with the leader differed below the floor. See past.h. */
 #include "past/past.h"
 
-bool past_is_old_move(const struct execution *execution) {
-    return execution_is_move(execution) && !execution->is_ruled;
-}
-
 bool past_lacks_cold_standbys(const struct state *state, const struct spec_service *spec) {
     return !state_has(state, FEATURE_COLD_STANDBY) ||
            (spec->mongo.used && !state_has(state, FEATURE_COLD_BESIDE_SETS));
@@ -64,8 +60,4 @@ bool past_ignores_clocks_set_back(const struct state *state) {
 
 bool past_keeps_few_runs(const struct state *state) {
     return !state_has(state, FEATURE_RUNBOOK_DETAILS);
-}
-
-bool past_lacks_set_safeguards(const struct mongo_view *view) {
-    return !level_has(view->feature_level, FEATURE_SET_SAFEGUARDS);
 }

@@ -82,11 +82,11 @@ bool errors_call_for_move(const struct state *state, uint32_t service) {
     uint32_t active = state->services[service].active;
     /* Errors don't interrupt a switchover, or a move that is still bringing the service to the
      * active region. At feature level 4, that is so until the move ends. */
-    bool is_arriving =
-        execution->is_ruled
-            ? execution_is_open(execution) && !move_has_switched(execution) &&
-                  (!execution->automatic || execution->to == active)
-            : execution->has_stages && execution_is_moving(execution) && execution->to == active;
+    bool is_arriving = execution_is_ruled(execution)
+                           ? execution_is_open(execution) && !move_has_switched(execution) &&
+                                 (!execution->automatic || execution->to == active)
+                           : execution_is_move(execution) && execution_is_moving(execution) &&
+                                 execution->to == active;
     if (is_arriving ||
         !is_verdict(tally_opinions(state, service, active, has_too_many_since, UINT64_MAX))) {
         return false;

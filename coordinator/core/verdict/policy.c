@@ -521,7 +521,7 @@ static void follow_rulings(struct policy_round *r, uint64_t changing) {
         }
         propose_turn(r, s);
         if (execution->phase == EXECUTION_DECIDED && execution_is_disturbing(execution) &&
-            (execution->automatic || !execution->is_ruled)) {
+            (execution->automatic || !execution_is_ruled(execution))) {
             propose_lapse(r, s);
         } else if (state->services[s].suspect.open) {
             propose_in_window(r, s);

@@ -27,7 +27,7 @@ void service_note_move(struct state *state, uint32_t service) {
 void bounds_note_arrival(struct state *state, uint32_t service) {
     struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    if (execution->is_ruled && s->users_behind != 0) {
+    if (execution_is_ruled(execution) && s->users_behind != 0) {
         s->was_exempt = execution->is_counted;
         if (execution->automatic) {
             s->last_move_end_ms = committed_time_nonzero(state);
@@ -69,14 +69,14 @@ void bounds_note_end(struct state *state, uint32_t service) {
     const struct execution *execution = &s->execution;
     bool is_persons_choice = execution->cancelled && !execution->withdrawn;
     /* Noctua would otherwise decide at once what the person has just cancelled. */
-    if (execution->is_ruled && is_persons_choice && execution->automatic &&
+    if (execution_is_ruled(execution) && is_persons_choice && execution->automatic &&
         execution->to != move_users_region(s) && execution->begun_index != 0) {
         s->last_move_end_ms = committed_time_nonzero(state);
     }
     /* The bound is on Noctua's own attempts. A failed drill must not delay a real failover. */
     bool is_drill = execution->kind == EXECUTION_SWITCHOVER && !past_counts_drills(state);
-    if (execution->is_ruled && has_disturbed_users(state, service) && !is_persons_choice &&
-        !is_drill && execution->to != move_users_region(s)) {
+    if (execution_is_ruled(execution) && has_disturbed_users(state, service) &&
+        !is_persons_choice && !is_drill && execution->to != move_users_region(s)) {
         s->fruitless_ms[1] = s->fruitless_ms[0];
         s->fruitless_ms[0] = committed_time_nonzero(state);
     }

@@ -78,7 +78,8 @@ static uint64_t read_time_ms(const struct reading *r) {
 static bool is_judged(const struct service *service) {
     const struct execution *execution = &service->execution;
     bool goes_on = execution_is_open(execution) && execution->phase != EXECUTION_CANCELLING;
-    return service->adopted && execution->is_ruled && (goes_on || move_may_be_replaced(service));
+    return service->adopted && execution_is_ruled(execution) &&
+           (goes_on || move_may_be_replaced(service));
 }
 
 /* Whether the last failover has ended so lately that users with cached DNS answers may write to its

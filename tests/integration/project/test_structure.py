@@ -158,9 +158,21 @@ def test_living_code_asks_for_no_level_up_to_the_floor():
     past = re.findall(r"^X\((\w+),", (noctua.ROOT / "coordinator/core/past/features.def").read_text(), re.M)
     assert past
     assert not find_outside_apply(rf"\bFEATURE_({'|'.join(past)})\b")
-    # These two fields tell at which level a move began.
-    assert not {path for path in find_outside_apply(r"(->|\.)(is_ruled|has_stages)\b")
+    # These two tell at which level a move began.
+    assert not {path for path in find_outside_apply(r"\bexecution_(is_ruled|has_stages)\b")
                 if not path.startswith("coordinator/core/")}
+
+
+def test_the_guard_sees_each_condition_of_an_old_level():
+    """tests/unit/released/conditions.h sees neither a plain read of a field, nor the callers of past/rules.c."""
+    code = {str(path): text for path, text in product_code().items()}
+    read = r"^(?! *assert\().*(->|\.)(is_ruled|has_stages)\b(?! = )"
+    assert {path for path, text in code.items() if re.search(read, text, re.M)} == {
+        "coordinator/core/include/core/execution.h"}
+    rules = re.findall(r"^bool (past_\w+)\(", code["coordinator/core/past/rules.c"], re.M)
+    callers = "".join(text for path, text in code.items() if not re.search(r"/past/(rules\.c|past\.h)$", path))
+    assert rules
+    assert [rule for rule in rules if callers.count(f"{rule}(") != 1] == []
 
 
 def test_a_kind_of_zone_stays_in_its_folder():

@@ -76,12 +76,12 @@ HOLDS = {
     "repair-held": Mutant(
         "`adopt` and a person's `repair` wait for a region that is down",
         IDLE + ["liveness (16, 22)"],
-        [(MOVE, "    if (past_is_old_move(execution)) {\n        return execution->has_stages ?",
+        [(MOVE, "    if (past_is_old_move(execution)) {\n        return execution_has_stages(execution) ?",
           "    if (!execution_kind_moves(execution->kind) && !execution->automatic &&\n"
           "        step_kinds[kind].move_stage != MOVE_PREPARES &&\n"
           "        !standing_is_alive(standing_of(state, service, execution->to))) {\n"
           "        return HOLD_DOWN;\n    }\n"
-          "    if (past_is_old_move(execution)) {\n        return execution->has_stages ?")],
+          "    if (past_is_old_move(execution)) {\n        return execution_has_stages(execution) ?")],
         options=("--with", "setbacks"),
     ),
     "alarm-without-reason": Mutant(
@@ -116,7 +116,7 @@ DEAD_DESTINATION = {
     "gives-way-without-debts": Mutant(
         "a move that gives way leaves no debt for what it has sent",
         ["nothing of an older epoch (13, 16)", "an execution is never lost (16)"],
-        [(CORE + "debts.c", " || execution->has_stages;", ";")],
+        [(CORE + "debts.c", " || execution_is_move(execution);", ";")],
         options=("--with", "cold,errors,before-switch,lease,third-region"),
     ),
     "debts-hold-cut-over": Mutant(
@@ -214,7 +214,7 @@ MEMORY = {
     "runbook-ignores-pause": Mutant(
         "a pause doesn't hold a move between the steps of its runbook",
         ["a pause holds every step (43)"],
-        [(RUNBOOK, "return execution->has_stages && (", "return false && (")],
+        [(RUNBOOK, "return execution_has_stages(execution) &&", "return false &&")],
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
     "pause-uses-time-out": Mutant(

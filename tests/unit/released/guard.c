@@ -27,6 +27,20 @@ static const struct excuse {
      "only the rise from 1 to 2 stays below it, and level 1 has no capacity to raise"},
     {"recovery_may_have_made_large_epochs", "state_has(state, FEATURE_SMALL_EPOCHS)",
      "apply never asks; `recover` and `restore` do, about the copy that they read"},
+    /* At the floor, the leader must still lead a move that began below level 5. */
+    {"keeps_lease", "past_is_old_move(execution)", "apply never asks who may hold a lease"},
+    {"level4_keeps_lease", "execution_has_stages(execution)", "only keeps_lease calls it"},
+    {"move_allowance", "execution_is_ruled(execution)", "apply never asks; the executor does"},
+    {"follow_rulings", "execution_is_ruled(execution)", "it is the leader's policy"},
+    {"is_judged", "execution_is_ruled(execution)", "it prepares the leader's rule"},
+    {"move_follows_standings", "execution_has_stages(execution)",
+     "apply asks only about moves with stages; the executor asks about any"},
+    {"move_may_be_replaced", "execution_is_ruled(execution)",
+     "apply asks about an old move only together with has_untouched_zones, which no old move has"},
+    /* These need logs once level 7 is released. Until then, test_conversion.c tests them. */
+    {"past_raise_level", "past_is_old_move(&state->services[s].execution)",
+     "only the rise to level 7 reaches it"},
+    {"convert_move", "execution_has_stages(execution)", "only the rise to level 7 reaches it"},
 };
 
 /* One feature of one condition. A condition that chooses between two features has two cases. */

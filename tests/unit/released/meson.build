@@ -35,6 +35,7 @@ test(
     'test-released-guard',
     'guard.c',
     link_whole: core_with_conditions,
+    include_directories: include_directories('../../../coordinator/core'),
     dependencies: recorded_log_dep,
   ),
   args: recorded_logs,

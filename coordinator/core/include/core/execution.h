@@ -450,6 +450,17 @@ static inline bool execution_is_move(const struct execution *execution) {
     return execution->phase != EXECUTION_NONE && execution_kind_moves(execution->kind);
 }
 
+/* These two equal execution_is_move, except for a move that began below level 4 or 5, and that the
+ * rise to level 7 hasn't converted yet. Read the two fields only through them, so that the guard of
+ * the recorded logs sees each condition (tests/released/README.md). */
+static inline bool execution_has_stages(const struct execution *execution) {
+    return execution->has_stages;
+}
+
+static inline bool execution_is_ruled(const struct execution *execution) {
+    return execution->is_ruled;
+}
+
 /* Whether the execution is open, and does more than scale a standby. */
 static inline bool execution_is_disturbing(const struct execution *execution) {
     return execution_is_open(execution) && !execution_kind_scales_standby(execution->kind);
