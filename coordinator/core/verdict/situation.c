@@ -17,7 +17,6 @@
 #include "core/promise.h"
 #include "core/rule.h"
 #include "core/service_databases.h"
-#include "past/past.h"
 #include "plan_rules.h"
 #include "words.h"
 
