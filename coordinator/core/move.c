@@ -127,6 +127,10 @@ enum allowance move_allowance(const struct service *service) {
     return ruling->epoch == execution->epoch ? ruling->allowance : ALLOW_PREPARING;
 }
 
+bool move_is_ruled_to_go_on(const struct service *service) {
+    return execution_is_ruled(&service->execution) && move_allowance(service) == ALLOW_ALL;
+}
+
 bool move_may_take_step(const struct state *state, uint32_t service, enum step_kind kind) {
     enum move_stage stage = step_kinds[kind].move_stage;
     enum allowance needed = stage == MOVE_PREPARES                           ? ALLOW_PREPARING

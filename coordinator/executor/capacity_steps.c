@@ -522,7 +522,7 @@ void task_await_capacity(struct task *task, uint32_t service) {
     const struct service *s = &state->services[service];
     bool users_never_left = execution->turn == TURN_UNDO && move_users_region(s) == execution->to;
     bool moves = execution_kind_moves(execution->kind);
-    bool is_allowed = moves && move_allowance(s) == ALLOW_ALL;
+    bool is_allowed = move_is_ruled_to_go_on(s);
     task_begin(task);
     if (prepares && hopeless > 0) {
         task_propose_outcome(task, service, STEP_REFUSED, missing);

@@ -60,6 +60,16 @@ TEST(test_the_leader_that_began_the_wait_ignores_the_clocks, SCALED) {
     assert_int_equal(scene->proposal_count, 0);
 }
 
+/* Such a move is converted only at level 7. No ruling holds it, but none ends its wait either. */
+TEST(test_a_move_from_before_level_5_waits_for_its_copies, SCALED) {
+    struct scene *scene = *state;
+    begin_failover(scene);
+    scene->group.state->services[0].execution.is_ruled = false;
+    scene_pass_ms(scene, 1000);
+    scene_turn(scene);
+    assert_int_equal(scene->proposal_count, 0);
+}
+
 static uint64_t queue_moved_ms;
 
 static uint64_t played_queue_moved_ms(struct driver *driver, const char *region) {

@@ -31,6 +31,7 @@ static const struct excuse {
     {"keeps_lease", "past_is_old_move(execution)", "apply never asks who may hold a lease"},
     {"level4_keeps_lease", "execution_has_stages(execution)", "only keeps_lease calls it"},
     {"move_allowance", "execution_is_ruled(execution)", "apply never asks; the executor does"},
+    {"move_is_ruled_to_go_on", "execution_is_ruled(&service->execution)", "only the executor asks"},
     {"follow_rulings", "execution_is_ruled(execution)", "it is the leader's policy"},
     {"is_judged", "execution_is_ruled(execution)", "it prepares the leader's rule"},
     {"move_follows_standings", "execution_has_stages(execution)",

@@ -22,6 +22,8 @@ enum move_hold {
 enum move_hold move_hold_of(const struct state *state, uint32_t service, enum step_kind kind);
 /* Returns how far the last ruling lets the open operation go. */
 enum allowance move_allowance(const struct service *service);
+/* Whether a ruling lets the open move take all its steps, so that it needn't wait for copies. */
+bool move_is_ruled_to_go_on(const struct service *service);
 /* Whether the leader may start a step of this kind: the ruling allows it, and nothing holds it. */
 bool move_may_take_step(const struct state *state, uint32_t service, enum step_kind kind);
 
