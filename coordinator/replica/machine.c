@@ -75,7 +75,7 @@ static void apply_command(struct replica *replica, const struct command *command
     }
     if (command->kind == COMMAND_FEATURE && result == CORE_OK) {
         /* With a snapshot at each rise, no later start applies the entries of the lower level. */
-        replica_renew_snapshot(replica);
+        replica_offer_snapshot(replica);
     }
     if (replica->callbacks.on_applied != NULL) {
         replica->callbacks.on_applied(replica->callbacks.context, index, command, result,

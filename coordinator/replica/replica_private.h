@@ -537,6 +537,8 @@ void replica_discard_snapshots(struct replica *replica);
 void replica_remember_snapshot(struct replica *replica, const struct raft_snapshot *snapshot);
 /* Has libraft take a snapshot as soon as an entry follows the last one. */
 void replica_renew_snapshot(struct replica *replica);
+/* The same for a snapshot that the node can do without, so only where it does no harm. */
+void replica_offer_snapshot(struct replica *replica);
 /* Returns whether a snapshot from the disk is as it was written. If not, has it renewed. */
 bool replica_check_stored_snapshot(struct replica *replica, const struct raft_snapshot *snapshot);
 

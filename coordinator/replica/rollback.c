@@ -23,7 +23,7 @@
  *   - For a directory with another UUID, the stored values start again at zero.
  *   - The stored values may be too low: a crash loses those that still wait for the disk, or
  *     this node's own directory may have been restored. That is harmless, because a peer may always
- * show higher values. */
+ *     show higher values. */
 #include <inttypes.h>
 #include <string.h>
 

@@ -28,9 +28,17 @@ void replica_renew_snapshot(struct replica *replica) {
     raft_set_snapshot_threshold(&replica->raft, 1);
 }
 
+void replica_offer_snapshot(struct replica *replica) {
+    /* A failed write would end the node. And below the floor, the node may have to go back to a
+     * release that can't read this version's snapshots. */
+    if (!replica_disk_is_full(replica) && replica->state->feature_level >= FEATURE_LEVEL_FLOOR) {
+        replica_renew_snapshot(replica);
+    }
+}
+
 void replica_take_snapshot(struct replica *replica) {
     if (replica->started && !replica_is_mute(replica)) {
-        replica_renew_snapshot(replica);
+        replica_offer_snapshot(replica);
         replica->tick(&replica->io); /* libraft compares with the threshold after each event */
     }
 }

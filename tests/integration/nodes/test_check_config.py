@@ -42,6 +42,7 @@ def variable(name, value):
 
 
 BY_ITSELF = edit("listen:", "first_start: bootstrap\nlisten:")
+DAMAGE_THE_LOG = "for f in data/raft/0*; do echo damage | dd of=$f bs=1 seek=20 conv=notrunc status=none; done"
 # The slip, and the words of both failures; None if the node starts.
 SLIPS = [
     (shell("true"), None),
@@ -70,9 +71,9 @@ SLIPS = [
     (shell("sed -i 's/^node n1/node n3/' data/meta"), "{data}/meta is damaged"),
     (shell("sed -i 's/^noctua-data 1/noctua-data 9/; $d' data/meta"), "has format 9"),
     (shell("echo x > data/high-water"), None),
-    (shell("rm data/raft/0*"), "the log in {data} is gone"),
-    (shell("for f in data/raft/0*; do echo damage | dd of=$f bs=1 seek=20 conv=notrunc status=none; done"),
-     "a file in raft/ is damaged"),
+    (shell("rm data/raft/0* data/raft/snapshot-*"), "the log in {data} is gone"),
+    (shell(DAMAGE_THE_LOG), None),  # the snapshot of the clean stop has every entry
+    (shell(f"{DAMAGE_THE_LOG}; rm data/raft/snapshot-*"), "a file in raft/ is damaged"),
 ]
 # Root checks these for a node that runs as another user.
 SLIPS_OF_ROOT = [

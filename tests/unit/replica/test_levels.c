@@ -106,3 +106,25 @@ TEST(a_snapshot_on_request_holds_every_applied_entry) {
     }
     group_finish(group);
 }
+
+/* A failed write would end the node as a fault, and page. */
+TEST(a_full_disk_gets_no_snapshot_on_request) {
+    uint32_t leader;
+    struct group *group = group_open(&three, 1, &leader);
+    struct replica *replica = group->nodes[leader].replica;
+    group_wait(group, has_written_snapshots, NULL);
+    replica->writes.free_bytes = 0;
+    replica_take_snapshot(replica);
+    assert_false(replica_is_writing_snapshot(replica));
+    group_finish(group);
+}
+
+/* The node may have to go back to a release that can't read this version's snapshots. */
+TEST(a_node_below_the_floor_takes_no_snapshot_on_request) {
+    struct group *group = group_create(&three);
+    group_bootstrap(group);
+    group_must_start(group, 0);
+    replica_take_snapshot(group->nodes[0].replica);
+    assert_false(replica_is_writing_snapshot(group->nodes[0].replica));
+    group_finish(group);
+}

@@ -130,8 +130,8 @@ enum error_code replica_create(const struct replica_options *options, struct rep
  * call replica_stop. */
 enum error_code replica_start(struct replica *replica, struct error *error);
 
-/* Begins to write a snapshot, unless the newest one is current or the state is in doubt. Don't call
- * this from one of the replica's callbacks. */
+/* Begins to write a snapshot, unless the newest one is current, the state is in doubt or below the
+ * floor, or the disk is full. Don't call this from one of the replica's callbacks. */
 void replica_take_snapshot(struct replica *replica);
 bool replica_is_writing_snapshot(const struct replica *replica);
 
