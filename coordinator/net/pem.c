@@ -76,11 +76,12 @@ static enum error_code check_blocks(const char *path, const char *bytes, size_t 
         return error_set(error, ERROR_NO_MEMORY, "no memory to read %s", path);
     }
     if (count == 0 || count != count_beginnings(bytes) || strlen(bytes) != size_bytes) {
-        return error_set(error, ERROR_INVALID,
-                         "%s isn't valid PEM: it may be DER or PKCS#12 (convert it with openssl), "
-                         "UTF-16 (save it as UTF-8), or empty, cut off, indented or with changed "
-                         "line ends (copy the original file)",
-                         path);
+        return error_set(
+            error, ERROR_INVALID,
+            "%s isn't valid PEM: it may be DER or PKCS#12 (convert it with openssl), "
+            "UTF-16 or with a NUL or byte order mark inside (save it as ASCII), or empty, cut "
+            "off, indented or with changed line ends (copy the original)",
+            path);
     }
     return ERROR_OK;
 }

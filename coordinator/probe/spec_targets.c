@@ -168,6 +168,7 @@ static uint32_t fill_targets(const struct observer *observer, const struct state
     return count;
 }
 
+/* The feature level counts, because it may change which standbys are cold. */
 static bool is_configured(const struct observer *observer, const struct state *state) {
     if (observer->spec_index != state->spec_index ||
         observer->feature_level != state->feature_level) {

@@ -239,10 +239,14 @@ def numbers(proto):
 
 
 def test_released_numbers_stay():
-    """Fields and values that a release has written are in proto/noctua.proto as they were."""
-    now = numbers((noctua.ROOT / "proto" / "noctua.proto").read_text())
+    """Fields and values that a release has written are in proto/noctua.proto as they were. Only a report, which is
+    never stored, may lose a field, and the field's number then stays reserved."""
+    text = (noctua.ROOT / "proto" / "noctua.proto").read_text()
+    now = numbers(text)
+    reserved = re.search(r"^message ReportHead {[^}]*reserved (.*);", text, re.M)[1].split(", ")
     for proto in (noctua.ROOT / "tests" / "released").glob("*/noctua.proto"):
-        then = numbers(proto.read_text())
+        then = {name: was for name, was in numbers(proto.read_text()).items()
+                if not (name.startswith("ReportHead.") and was.split(" = ")[1] in reserved)}
         assert len(then) > 500, proto
         changed = {name: (was, now.get(name)) for name, was in then.items() if now.get(name) != was}
         assert not changed, f"{proto.parent.name} wrote them so, and its data must stay readable"

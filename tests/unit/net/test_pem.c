@@ -18,8 +18,10 @@
 static char directory[] = "/tmp/noctua-pem-XXXXXX";
 
 #define NO_PEM                                                                                     \
-    " isn't valid PEM: it may be DER or PKCS#12 (convert it with openssl), UTF-16 (save it as "    \
-    "UTF-8), or empty, cut off, indented or with changed line ends (copy the original file)"
+    " isn't valid PEM: it may be DER or PKCS#12 (convert it with openssl), UTF-16 or with a "      \
+    "NUL or byte order mark inside (save it as ASCII), or empty, cut off, indented or with "       \
+    "changed "                                                                                     \
+    "line ends (copy the original)"
 
 enum form { FORM_BARE, FORM_PKCS8, FORM_PKCS8_DES, FORM_OLD, FORM_NONE };
 

@@ -1,8 +1,7 @@
 /* Checksums for the small text files of a data directory. They detect damage, not forgery.
  *
- * Older versions wrote these files without a checksum, and must still read them after a roll-back.
- * So the checksum is placed where those versions ignore it, and a file without a checksum is
- * accepted. A single damaged byte never makes a file's checksum look absent. */
+ * The first releases wrote these files without a checksum, so such a file is accepted.
+ * A single damaged byte never makes a file's checksum look absent. */
 #ifndef BASE_CHECKSUM_H
 #define BASE_CHECKSUM_H
 

@@ -11,7 +11,7 @@
  * The columns: alarm, subject, whether the alarm holds, what PagerDuty and the webhook know.
  *
  * A line that begins with "+" adds to the line before it: the urgency, what the chat knows, and
- * whether this node has told the chat. Version 0.6.0 skips such a line as an unknown alarm. Without
+ * whether this node has told the chat. Without
  * the line, the incident is urgent, and the chat doesn't know of it. */
 #ifndef CODEC_INCIDENT_CODEC_H
 #define CODEC_INCIDENT_CODEC_H

@@ -170,7 +170,7 @@ struct report {
     /* True if the node was bootstrapped with other members than the group has. */
     bool has_other_members;
     /* True if the report says which nodes and outside systems the node can reach (core/reach.h).
-     * Reports do so from feature level 3 on. If it is false, the next five fields are empty. */
+     * Only a report that is made from the disk's state doesn't; its next five fields are empty. */
     bool tells_reach;
     bool pages; /* the node's configuration names a receiver for alarms */
     /* The other nodes of the group to which this node has no connection. */

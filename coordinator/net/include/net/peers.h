@@ -113,8 +113,8 @@ struct peers_callbacks {
     void (*on_message)(uint64_t peer, enum peers_message type, const uint8_t *payload,
                        size_t size_bytes, void *context);
     /* The next two serve peers_ask, on both sides. Each may be NULL. `node` need not be a peer.
-     * `claim` is NULL if a node runs at the peer's address but gives no claim, as older versions
-     * do. */
+     * `claim` is NULL if a node runs at the peer's address but gives no claim, as the nodes
+     * of an old release do. `recover` must not overlook those. */
     void (*fill_claim)(struct claim *claim, void *context);
     void (*on_claim)(const char *node, const struct claim *claim, void *context);
 };
