@@ -223,6 +223,26 @@ def test_a_new_group_does_not_wait_for_a_late_node(tmp_path, world):
     assert not complaints
 
 
+@pytest.mark.slow  # wants a build of the last release
+def test_a_new_leader_hears_nodes_of_the_last_release_that_began_at_a_low_level(tmp_path, world):
+    """Those nodes keep sending fields in their reports that only the low levels used."""
+    group = noctua.Group(tmp_path / "group", world).make()
+    n1, n2, n3 = group.nodes.values()
+    n1.program = n2.program = released.noctuad()
+    try:
+        n1.start(), n2.start()
+        group.wait_for_leader()
+        time.sleep(3)  # they fill those fields once the log has been idle for a second
+        n3.start()
+        group.wait_for_level(released.LEVEL)
+        noctua.wait_until(lambda: group.ctl("transfer-leader", "n3", check=False).returncode == 0, 30, "n3 leads")
+        group.wait_for_everybody()
+        assert not n3.logged("raft_message_dropped")
+    finally:
+        complaints = group.end()
+    assert not complaints
+
+
 def numbers(proto):
     """{"Message.field": "type = number"}, and likewise of enums."""
     found = {}
@@ -239,14 +259,10 @@ def numbers(proto):
 
 
 def test_released_numbers_stay():
-    """Fields and values that a release has written are in proto/noctua.proto as they were. Only a report, which is
-    never stored, may lose a field, and the field's number then stays reserved."""
-    text = (noctua.ROOT / "proto" / "noctua.proto").read_text()
-    now = numbers(text)
-    reserved = re.search(r"^message ReportHead {[^}]*reserved (.*);", text, re.M)[1].split(", ")
+    """Fields and values that a release has written are in proto/noctua.proto as they were."""
+    now = numbers((noctua.ROOT / "proto" / "noctua.proto").read_text())
     for proto in (noctua.ROOT / "tests" / "released").glob("*/noctua.proto"):
-        then = {name: was for name, was in numbers(proto.read_text()).items()
-                if not (name.startswith("ReportHead.") and was.split(" = ")[1] in reserved)}
+        then = numbers(proto.read_text())
         assert len(then) > 500, proto
         changed = {name: (was, now.get(name)) for name, was in then.items() if now.get(name) != was}
         assert not changed, f"{proto.parent.name} wrote them so, and its data must stay readable"

@@ -133,6 +133,10 @@ struct report {
      * services and regions refer to that revision. */
     uint64_t applied_index, spec_index;
     uint64_t wall_ms;
+    /* Nothing sets or reads these two. But a node of 0.7.0 that once ran below level 4 keeps
+     * sending them, and the codec refuses a report with a field that it doesn't know. */
+    uint64_t digest_index;
+    uint8_t digest[32];
     uint32_t feature_level; /* the highest level that the node supports */
     char region[NAME_SIZE];
     uint8_t storage[16];
