@@ -194,7 +194,7 @@ def test_rolling_upgrade(bare_group, world):
     old.program = noctua.NOCTUAD
     old.start()
     noctua.wait_until(lambda: not old.running(), 30, "the old version stops")
-    assert f"supports {THIS}: install a newer one there" in old.process.text()
+    assert re.search("the snapshot was written by a newer version .*: upgrade this node", old.process.text())
     assert veto(group, "a better reason") == 0
     old.program = noctua.NOCTUAD_NEXT
     old.start()

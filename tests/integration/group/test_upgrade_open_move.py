@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import json
 
 import latch
 import mongod
@@ -37,6 +38,16 @@ def released_worker(group, region, file):
 def wait_for_work(file):
     before = len(work_in(file))
     noctua.wait_until(lambda: len(work_in(file)) > before, LEASE_S + 30, f"the worker in {file.name} works")
+
+
+def wait_for_renewal(group, region):
+    """A leader that has just started withholds leases for some seconds if it can't read the fences. Several such
+    leaders in a row would let the lease run out."""
+    def is_renewed(node):
+        status, body = node.get(f"/services/nocturnal/regions/{region}/lease")[:2]
+        return status == 200 and json.loads(body)["expires_in_ms"] > 1000 * LEASE_S * 2 / 3
+
+    noctua.wait_until(lambda: all([is_renewed(node) for node in group.nodes.values()]), 30, "the lease is renewed")
 
 
 def test_an_upgrade_with_a_rollback_while_only_the_latch_moves_users(tmp_path):
@@ -78,6 +89,7 @@ def test_an_upgrade_with_a_rollback_while_only_the_latch_moves_users(tmp_path):
             restart(group, name, program)
             lead(group, name)
             writer.wait_for_more()
+            wait_for_renewal(group, WEST)
             wait_for_work(work[WEST])
             assert steps(group.execution())["dns"] != "done"
         world.release(dead_api)

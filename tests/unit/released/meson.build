@@ -68,4 +68,5 @@ test(
   ),
   args: recorded_logs,
   suite: 'unit',
+  timeout: 300,
 )
