@@ -97,6 +97,7 @@ sim_sources = files(
   'people/people_on_call.c',
   'people/typing.c',
   'rerun.c',
+  'screens.c',
   'set/faults.c',
   'set/forced.c',
   'set/handover.c',

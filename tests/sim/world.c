@@ -13,6 +13,7 @@
 #include "machine/transport.h"
 #include "replica_private.h"
 #include "rerun.h"
+#include "screens.h"
 #include "set/set.h"
 
 #define HEALING_US (10 * SIM_SECOND) /* a round of people */
@@ -327,6 +328,9 @@ static void on_look(void *context) {
     struct sim *sim = context;
     if (sim->set != NULL) {
         set_look(sim->set);
+    }
+    if (sim->options.traces_screens) {
+        screens_look(sim);
     }
     sim_at(sim, sim->now_us + LOOK_EVERY_US, on_look, sim);
 }
