@@ -32,7 +32,7 @@ struct rds_api *rds_api_create(const struct rds_command *command, const char *re
                                                 .region = region};
     struct aws_session *session;
     if (uv_loop_init(&api->loop) != 0) {
-        (void)error_set(error, ERROR_IO, "can't make an event loop");
+        error_fill(error, ERROR_IO, "can't make an event loop");
         free(api);
         return NULL;
     }

@@ -18,7 +18,7 @@ static const struct rds_facts *read_region(struct rds_api *api, const char *regi
     struct error error;
     if (rds_read(api, region, facts, &error) != ERROR_OK) {
         promotion->trouble = error;
-        (void)error_prefix(&promotion->trouble, "%s", region);
+        error_add_prefix(&promotion->trouble, "%s", region);
         return NULL;
     }
     return facts;

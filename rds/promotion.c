@@ -226,18 +226,18 @@ static bool is_fit(const struct rds_promotion *p, const struct rds_facts *there,
                    const struct rds_facts *source, struct error *error) {
     char obstacle[DATABASE_OBSTACLE_SIZE];
     if (may_give_up(p) ? rds_find_obstacle(there, obstacle) : rds_find_failure(there, obstacle)) {
-        (void)error_set(error, ERROR_REFUSED, "%s: %s", there->region, obstacle);
+        error_fill(error, ERROR_REFUSED, "%s: %s", there->region, obstacle);
         return false;
     }
     if (may_give_up(p) && source != NULL && rds_versions_differ(there->version, source->version)) {
-        (void)error_set(error, ERROR_REFUSED, "%s runs %s and %s %s: upgrade to the same version",
-                        there->region, there->version, source->region, source->version);
+        error_fill(error, ERROR_REFUSED, "%s runs %s and %s %s: upgrade to the same version",
+                   there->region, there->version, source->region, source->version);
         return false;
     }
     if (p->move == RDS_MOVE_SWITCHOVER && is_origin_outside(p, there)) {
-        (void)error_set(error, ERROR_REFUSED,
-                        "%s is no member of the global cluster, so RDS can't copy its writes to %s",
-                        p->from, there->region);
+        error_fill(error, ERROR_REFUSED,
+                   "%s is no member of the global cluster, so RDS can't copy its writes to %s",
+                   p->from, there->region);
         return false;
     }
     return true;
@@ -348,7 +348,7 @@ struct rds_decision rds_promotion_decide(struct rds_promotion *promotion,
     bool lacks_writer =
         rds_is_global(there) && !there->is_detached && rds_find_writer(there) == NULL;
     if (lacks_writer) {
-        (void)error_set(&promotion->trouble, ERROR_UNAVAILABLE, "the global cluster has no writer");
+        error_fill(&promotion->trouble, ERROR_UNAVAILABLE, "the global cluster has no writer");
     }
     bool lacks_source =
         lacks_writer || (source == NULL && rds_promotion_source(promotion, there) != NULL);

@@ -41,8 +41,8 @@ static enum error_code confirm_candidate(struct rds_api *api, uint64_t deadline_
     if (code == ERROR_OK) {
         code = error_set(error, ERROR_CONFLICT, "no lag in CloudWatch shows it as a secondary");
     }
-    (void)error_prefix(error, "if %.63s was detached, tag it " RDS_DETACHED_TAG "=%.63s", name,
-                       api->command->global_cluster);
+    error_add_prefix(error, "if %.63s was detached, tag it " RDS_DETACHED_TAG "=%.63s", name,
+                     api->command->global_cluster);
     return code;
 }
 

@@ -98,9 +98,9 @@ static void miss(struct line *line) {
 static void tell_of_leader(const struct line *line, const Noctua__Reply *reply, struct error *ret) {
     const char *leader = reply->leader_name;
     bool another = leader[0] != '\0' && !text_equal(leader, line->node);
-    (void)error_set(ret, ERROR_NOT_LEADER, "no leader answers: %.160s%s%.32s%s", reply->message,
-                    another ? ". Add the address of " : "", another ? leader : "",
-                    another ? " to --endpoints" : "");
+    error_fill(ret, ERROR_NOT_LEADER, "no leader answers: %.160s%s%.32s%s", reply->message,
+               another ? ". Add the address of " : "", another ? leader : "",
+               another ? " to --endpoints" : "");
 }
 
 /* Handles a reply, a failure or a timeout on the line. Returns true if the node has answered;
@@ -269,7 +269,7 @@ static enum error_code ask_nodes(struct connection *c, Noctua__Request *request,
     for (uint32_t i = 0; i < c->lines.count; i++) {
         struct line *line = &c->lines.at[i];
         line->misses = 0;
-        (void)error_set(&line->endpoint->error, ERROR_TIMEOUT, "no answer");
+        error_fill(&line->endpoint->error, ERROR_TIMEOUT, "no answer");
     }
     enum error_code code = wait_for_answer(c, &call, error);
     /* A late reply must not pass for the answer to the next request. */
@@ -479,8 +479,8 @@ enum error_code connection_create(const char *endpoints, const char *tls, const 
         code = tls_identity_load(tls, TLS_KIND_USER, NULL, &c->lines.identity, error);
         if (code == ERROR_NOT_FOUND) {
             struct error missing = *error;
-            (void)error_set(error, code, "%.170s (--tls names its directory; %s makes one)",
-                            missing.message, ADVICE(pki_issue_user));
+            error_fill(error, code, "%.170s (--tls names its directory; %s makes one)",
+                       missing.message, ADVICE(pki_issue_user));
         }
     }
     int rv = code == ERROR_OK ? uv_loop_init(&c->loop) : 0;

@@ -38,7 +38,7 @@ void line_close(struct line *line) {
 }
 
 static void fail(struct line *line, enum error_code code, const char *why) {
-    (void)error_set(&line->failure, code == ERROR_DENIED ? code : ERROR_UNAVAILABLE, "%.200s", why);
+    error_fill(&line->failure, code == ERROR_DENIED ? code : ERROR_UNAVAILABLE, "%.200s", why);
     line->phase = LINE_CLOSED;
     end_stream(line);
     uv_stop(line->lines->loop);

@@ -150,8 +150,8 @@ void settings_find(struct options *options, struct settings *settings) {
     if (group == NULL) {
         group = nonempty_variable("NOCTUA_GROUP");
         if (group != NULL && options->tls == NULL && getenv("NOCTUA_TLS") != NULL) {
-            (void)error_set(&settings->error, ERROR_INVALID,
-                            "NOCTUA_GROUP and NOCTUA_TLS may mean different groups: unset one");
+            error_fill(&settings->error, ERROR_INVALID,
+                       "NOCTUA_GROUP and NOCTUA_TLS may mean different groups: unset one");
         }
         fall_back(&options->endpoints, &nodes_from, getenv("NOCTUA_ENDPOINTS"), "NOCTUA_ENDPOINTS");
         fall_back(&options->tls, &tls_from, getenv("NOCTUA_TLS"), "NOCTUA_TLS");

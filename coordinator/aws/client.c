@@ -230,8 +230,8 @@ static void read_refusal(const struct aws_service *service, struct aws_reply *re
         aws_error_read(http->status, http->body, http->body_size_bytes, refusal);
     }
     reply->outcome = AWS_REFUSED;
-    (void)error_set(&reply->error, aws_error_code(refusal->class), "%s%s%s", refusal->code,
-                    refusal->code[0] == '\0' ? "" : ": ", refusal->message);
+    error_fill(&reply->error, aws_error_code(refusal->class), "%s%s%s", refusal->code,
+               refusal->code[0] == '\0' ? "" : ": ", refusal->message);
     (void)text_clean(reply->error.message);
 }
 

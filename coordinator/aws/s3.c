@@ -48,10 +48,10 @@ static void on_page(void *context, const struct aws_reply *reply) {
                                          http->body_size_bytes, &error);
     } else if (http->status == 301 ||
                text_equal(reply->refusal.code, "AuthorizationHeaderMalformed")) {
-        error_set(&error, ERROR_INVALID, "the bucket is not in %s: correct `region`",
-                  backup->region);
+        error_fill(&error, ERROR_INVALID, "the bucket is not in %s: correct `region`",
+                   backup->region);
     } else if (text_equal(reply->refusal.code, "AccessDenied")) {
-        error_set(&error, ERROR_DENIED, "AccessDenied: allow s3:ListBucket on the bucket");
+        error_fill(&error, ERROR_DENIED, "AccessDenied: allow s3:ListBucket on the bucket");
     }
     if (error.code != ERROR_OK) {
         call->on_listed(call->context, &error, NULL, 0);

@@ -105,8 +105,8 @@ static enum error_code encode_commands(const struct command *const *commands, ui
     for (uint32_t i = 0; i < count; i++) {
         enum error_code code = encode_command(commands[i], arena, &array[i], error);
         if (code != ERROR_OK) {
-            error_prefix(error, "command %" PRIu32 " (%s)", i,
-                         command_kind_text(commands[i]->kind));
+            error_add_prefix(error, "command %" PRIu32 " (%s)", i,
+                             command_kind_text(commands[i]->kind));
             return code;
         }
     }
@@ -207,7 +207,7 @@ static enum error_code decode_commands(const Noctua__Batch *wire, struct command
                    ? error_set(error, ERROR_NO_MEMORY, "no memory for a command")
                    : decode_command(wire->commands[i], ret->commands[i], error);
         if (code != ERROR_OK) {
-            error_prefix(error, "command %" PRIu32, i);
+            error_add_prefix(error, "command %" PRIu32, i);
             return code;
         }
     }

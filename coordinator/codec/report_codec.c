@@ -237,7 +237,7 @@ static enum error_code add_opinion(const struct report *report, uint32_t service
     ProtobufCMessage *content = NULL;
     enum error_code code = bind_to_wire(&report_opinion_table, arena, from, true, &content, error);
     if (code != ERROR_OK) {
-        error_prefix(error, "opinions[%" PRIu32 "][%" PRIu32 "]", service, region);
+        error_add_prefix(error, "opinions[%" PRIu32 "][%" PRIu32 "]", service, region);
         return code;
     }
     opinion->opinion = (Noctua__ObservedOpinion *)content;
@@ -260,7 +260,7 @@ static enum error_code add_mongo(const struct report *report, uint32_t service, 
     ProtobufCMessage *content = NULL;
     enum error_code code = bind_to_wire(&mongo_facts_table, arena, from, true, &content, error);
     if (code != ERROR_OK) {
-        error_prefix(error, "mongo[%" PRIu32 "]", service);
+        error_add_prefix(error, "mongo[%" PRIu32 "]", service);
         return code;
     }
     mongo->mongo = (Noctua__MongoFacts *)content;

@@ -42,7 +42,7 @@ enum error_code codec_encode_state(const struct state *state, struct buffer *out
         code = bind_pack(&snapshot.base, CODEC_SNAPSHOT_SIZE_MAX, out, error);
     }
     if (code != ERROR_OK && code != ERROR_NO_MEMORY) {
-        error_prefix(error, "the state can't be written as it couldn't be read back");
+        error_add_prefix(error, "the state can't be written as it couldn't be read back");
         code = error->code = ERROR_INTERNAL;
     }
     arena_finish(&arena);

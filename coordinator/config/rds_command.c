@@ -282,14 +282,14 @@ bool rds_command_doubt(const struct spec *spec, uint32_t service, uint32_t datab
         return true;
     }
     if (s->databases[database].max_lag_age_ms < LAG_AGE_LEAST_MS) {
-        (void)error_set(ret_doubt, ERROR_INVALID,
-                        "CloudWatch reports the lag minutes late, which would block every "
-                        "failover: write `max_lag_age: 6m`");
+        error_fill(ret_doubt, ERROR_INVALID,
+                   "CloudWatch reports the lag minutes late, which would block every "
+                   "failover: write `max_lag_age: 6m`");
         return true;
     }
     if (s->databases[database].timeout_ms < READING_LEAST_MS) {
-        (void)error_set(ret_doubt, ERROR_INVALID,
-                        "a slow answer of AWS would block every move: write `timeout: 10s`");
+        error_fill(ret_doubt, ERROR_INVALID,
+                   "a slow answer of AWS would block every move: write `timeout: 10s`");
         return true;
     }
     return false;
@@ -324,7 +324,7 @@ bool rds_command_find_wrong_step(const struct spec *spec, uint32_t service, stru
             code = error_set(ret, ERROR_INVALID, "no `rds status` has the same options");
         }
         if (code == ERROR_INVALID) {
-            (void)error_prefix(ret, "step %u of %s", i + 1, runbook->name);
+            error_add_prefix(ret, "step %u of %s", i + 1, runbook->name);
             return true;
         }
     }

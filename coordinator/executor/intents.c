@@ -60,8 +60,7 @@ static bool latch_matches_region(const struct driver_target *target,
         latch_desired(&target->latch, &reading->state, &desired, diff, sizeof diff);
     }
     if (diff[0] != '\0') {
-        (void)error_set(error, ERROR_CONFLICT, "the latch's object says something else: %.150s",
-                        diff);
+        error_fill(error, ERROR_CONFLICT, "the latch's object says something else: %.150s", diff);
     }
     return diff[0] == '\0';
 }
@@ -90,8 +89,8 @@ static bool target_matches_adoption(struct task *task, uint32_t service,
     if (step_is_of_set(state, service, task->step)) {
         bool matches = is_settled || reading->database.primary_region == execution->to;
         if (!matches) {
-            (void)error_set(error, ERROR_CONFLICT, "the replica set's primary isn't in %s (%.120s)",
-                            state->spec.regions[execution->to].name, reading->summary);
+            error_fill(error, ERROR_CONFLICT, "the replica set's primary isn't in %s (%.120s)",
+                       state->spec.regions[execution->to].name, reading->summary);
         }
         return matches;
     }
@@ -100,7 +99,7 @@ static bool target_matches_adoption(struct task *task, uint32_t service,
                latch_matches_region(target, reading, error);
     }
     if (reading->obstacle[0] != '\0') {
-        (void)error_set(error, ERROR_CONFLICT, "%s", reading->obstacle);
+        error_fill(error, ERROR_CONFLICT, "%s", reading->obstacle);
         return false;
     }
     if (stays) {
@@ -112,9 +111,9 @@ static bool target_matches_adoption(struct task *task, uint32_t service,
     }
     if (diff[0] != '\0') {
         const char *advice = zone_advise_on_difference(&view);
-        (void)error_set(error, ERROR_CONFLICT, "the zone doesn't point to %s: %s%s%s",
-                        state->spec.regions[execution->to].name, advice,
-                        advice[0] == '\0' ? "" : ": ", diff);
+        error_fill(error, ERROR_CONFLICT, "the zone doesn't point to %s: %s%s%s",
+                   state->spec.regions[execution->to].name, advice, advice[0] == '\0' ? "" : ": ",
+                   diff);
         return false;
     }
     return zone_can_move(&view, error);

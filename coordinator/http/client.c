@@ -190,18 +190,18 @@ static void call_conclude(struct call *call, CURLcode result) {
     if (call->connect_only && call->connected) {
         call->response.status = 0;
     } else if (call->too_late) {
-        error_set(error, ERROR_TIMEOUT, "the deadline passed before the request could leave");
+        error_fill(error, ERROR_TIMEOUT, "the deadline passed before the request could leave");
     } else if (call->body.out_of_memory) {
-        error_set(error, ERROR_NO_MEMORY, "no memory for the reply");
+        error_fill(error, ERROR_NO_MEMORY, "no memory for the reply");
     } else if (call->body.failed) {
-        error_set(error, ERROR_LIMIT, "the reply is larger than %zu bytes",
-                  HTTP_CLIENT_RESPONSE_MAX);
+        error_fill(error, ERROR_LIMIT, "the reply is larger than %zu bytes",
+                   HTTP_CLIENT_RESPONSE_MAX);
     } else if (is_long_header(result, call->response.sent)) {
-        error_set(error, ERROR_LIMIT, "a header of the reply is too long");
+        error_fill(error, ERROR_LIMIT, "a header of the reply is too long");
     } else if (result != CURLE_OK && !call->has_first_bytes) {
         call->response.failure = http_tls_failure(call->easy, result, call->connected);
-        error_set(error, translate(result), "%s",
-                  call->curl_text[0] != '\0' ? call->curl_text : curl_easy_strerror(result));
+        error_fill(error, translate(result), "%s",
+                   call->curl_text[0] != '\0' ? call->curl_text : curl_easy_strerror(result));
     } else {
         curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->response.status);
         call->response.redirect_url = find_redirect(call->easy);
@@ -306,16 +306,16 @@ static void call_start(struct call *call, const struct http_request *request) {
     struct http_client *http = call->http;
     struct error *error = &call->response.error;
     if (http->closing) {
-        error_set(error, ERROR_CANCELLED, "cancelled");
+        error_fill(error, ERROR_CANCELLED, "cancelled");
         return;
     }
     if (http->call_count > HTTP_CLIENT_CALL_MAX) {
-        error_set(error, ERROR_UNAVAILABLE, "more than %d requests at once", HTTP_CLIENT_CALL_MAX);
+        error_fill(error, ERROR_UNAVAILABLE, "more than %d requests at once", HTTP_CLIENT_CALL_MAX);
         return;
     }
     call->easy = curl_easy_init();
     if (call->easy == NULL || !set_options(call, request)) {
-        error_set(error, ERROR_INTERNAL, "the request can't be set up");
+        error_fill(error, ERROR_INTERNAL, "the request can't be set up");
         return;
     }
     if (request->tls != NULL &&
@@ -323,7 +323,7 @@ static void call_start(struct call *call, const struct http_request *request) {
         return;
     }
     if (curl_multi_add_handle(http->multi.curl, call->easy) != CURLM_OK) {
-        error_set(error, ERROR_INTERNAL, "the request can't be started");
+        error_fill(error, ERROR_INTERNAL, "the request can't be started");
         return;
     }
     call->started = true;
@@ -394,7 +394,7 @@ static void end_all(struct http_client *http) {
     while (!LIST_EMPTY(&http->calls)) {
         struct call *call = LIST_FIRST(&http->calls);
         /* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): call_finish unlinks the call that it frees */
-        error_set(&call->response.error, ERROR_CANCELLED, "cancelled");
+        error_fill(&call->response.error, ERROR_CANCELLED, "cancelled");
         call_finish(call);
     }
     http_multi_close(&http->multi, on_part_closed, http);

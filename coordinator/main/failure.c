@@ -35,7 +35,7 @@ void node_log_and_page_failure(const struct noctuad *node, const struct error *e
     node_describe_failure(node, error, why);
     LOG_EVENT(NODE_FAILED, LOG_TEXT("code", error_text(error->code)), LOG_TEXT("why", why));
     if (error->code == ERROR_CORRUPT) {
-        (void)error_prefix(&paged, "%s", error_text(ERROR_CORRUPT));
+        error_add_prefix(&paged, "%s", error_text(ERROR_CORRUPT));
     }
     last_word_spawn(&node->config, node->config_path, paged.message);
 }

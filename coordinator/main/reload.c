@@ -18,8 +18,8 @@ enum error_code node_load_identity(const struct node_config *config,
         return code;
     }
     if (!text_equal(tls_identity_self(identity)->name, config->node)) {
-        (void)error_set(error, ERROR_INVALID, "the certificate in %s is of node %s, not %s",
-                        config->tls, tls_identity_self(identity)->name, config->node);
+        error_fill(error, ERROR_INVALID, "the certificate in %s is of node %s, not %s", config->tls,
+                   tls_identity_self(identity)->name, config->node);
         tls_identity_unref(identity);
         return ERROR_INVALID;
     }
@@ -42,8 +42,8 @@ static bool read_config(const struct noctuad *node, struct node_config *ret, str
         for (uint32_t i = 0; i < findings->count && first->severity != FINDING_ERROR; i++) {
             first = &findings->items[i];
         }
-        (void)error_set(error, ERROR_INVALID, "%s:%u:%u: %s", findings->file, (unsigned)first->line,
-                        (unsigned)first->column, first->message);
+        error_fill(error, ERROR_INVALID, "%s:%u:%u: %s", findings->file, (unsigned)first->line,
+                   (unsigned)first->column, first->message);
     }
     free(findings);
     return good;

@@ -85,7 +85,7 @@ static bool set_authorities(mongoc_uri_t *uri, const struct mongo_uri *from,
         return true;
     }
     if (!set_file(uri, target, MONGOC_URI_TLSCAFILE, from->ca_file, path)) {
-        (void)error_set(error, ERROR_LIMIT, "the path of tlsCAFile is too long");
+        error_fill(error, ERROR_LIMIT, "the path of tlsCAFile is too long");
         return false;
     }
     bool good = pem_read_certificate(path, &certificate, error) == ERROR_OK;
@@ -99,8 +99,7 @@ static bool read_key(const char *path, const char *password, struct error *error
     bool good = pem_read_certificate(path, &certificate, error) == ERROR_OK &&
                 pem_read_key(path, password, &key, error) == ERROR_OK;
     if (good && !pem_belongs(certificate, key)) {
-        (void)error_set(error, ERROR_INVALID, "%s: its key doesn't belong to its certificate",
-                        path);
+        error_fill(error, ERROR_INVALID, "%s: its key doesn't belong to its certificate", path);
         good = false;
     }
     X509_free(certificate);
@@ -118,12 +117,12 @@ static enum mongo_login_fault set_certificate(mongoc_uri_t *uri, const struct mo
         return LOGIN_FAULT_NONE;
     }
     if (!set_file(uri, target, MONGOC_URI_TLSCERTIFICATEKEYFILE, from->cert_file, path)) {
-        (void)error_set(error, ERROR_LIMIT, "the path of tlsCertificateKeyFile is too long");
+        error_fill(error, ERROR_LIMIT, "the path of tlsCertificateKeyFile is too long");
         return LOGIN_FAULT_KEY_FILE;
     }
     if (has_password && secret_read(from->key_password, target->secrets, password, SECRET_SIZE,
                                     error) != ERROR_OK) {
-        (void)error_prefix(error, "tlsCertificateKeyFilePassword");
+        error_add_prefix(error, "tlsCertificateKeyFilePassword");
         return LOGIN_FAULT_PASSPHRASE_SECRET;
     }
     bool good = read_key(path, has_password ? password : NULL, error) &&
@@ -171,7 +170,7 @@ static bool set_credentials(mongoc_uri_t *uri, const struct mongo_target *target
     }
     if (!good) {
         *ret_fault = LOGIN_FAULT_SECRET_FORM;
-        (void)error_set(error, ERROR_INVALID, "%s isn't user:password", target->credentials);
+        error_fill(error, ERROR_INVALID, "%s isn't user:password", target->credentials);
     }
     explicit_bzero(secret, sizeof secret);
     return good;

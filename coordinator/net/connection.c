@@ -135,7 +135,7 @@ bool connection_ended(const struct connection *connection) {
 
 void connection_end(struct connection *connection, enum error_code code, const char *message) {
     struct error error;
-    error_set(&error, code, "%s", message);
+    error_fill(&error, code, "%s", message);
     end(connection, &error, false);
 }
 
@@ -314,30 +314,30 @@ static enum peers_refusal check_names(struct connection *connection, const struc
     struct peers *peers = connection->peers;
     const struct tls_peer *peer = tls_stream_peer(connection->stream);
     if (!text_equal(peer->name, hello->node)) {
-        error_set(why, ERROR_DENIED, "certificate of node '%s', but it says it is '%s'", peer->name,
-                  hello->node);
+        error_fill(why, ERROR_DENIED, "certificate of node '%s', but it says it is '%s'",
+                   peer->name, hello->node);
         return PEERS_REFUSAL_CERTIFICATE;
     }
     if (!text_equal(hello->cluster, peers->cluster)) {
-        error_set(why, ERROR_DENIED, "node of cluster '%s', this is '%s'", hello->cluster,
-                  peers->cluster);
+        error_fill(why, ERROR_DENIED, "node of cluster '%s', this is '%s'", hello->cluster,
+                   peers->cluster);
         return PEERS_REFUSAL_CLUSTER;
     }
     if (text_equal(hello->node, peers->id) || hello->numeric_id == peers->numeric_id) {
-        error_set(why, ERROR_DENIED, "node '%s' has the id of this node, '%s'", hello->node,
-                  peers->id);
+        error_fill(why, ERROR_DENIED, "node '%s' has the id of this node, '%s'", hello->node,
+                   peers->id);
         return PEERS_REFUSAL_SELF;
     }
     struct link *link = peers_find_name(peers, hello->node);
     if (link != NULL && link->numeric_id != hello->numeric_id) {
-        error_set(why, ERROR_DENIED,
-                  "node '%s' has another numeric id at '%s': configurations differ", hello->node,
-                  peers->id);
+        error_fill(why, ERROR_DENIED,
+                   "node '%s' has another numeric id at '%s': configurations differ", hello->node,
+                   peers->id);
         return PEERS_REFUSAL_UNKNOWN_NODE;
     }
     if (link == NULL) {
-        error_set(why, ERROR_DENIED, "node '%s' is not among the peers configured at '%s'",
-                  hello->node, peers->id);
+        error_fill(why, ERROR_DENIED, "node '%s' is not among the peers configured at '%s'",
+                   hello->node, peers->id);
         return PEERS_REFUSAL_UNKNOWN_NODE;
     }
     *ret_link = link;
@@ -356,15 +356,15 @@ static bool check_hello(struct connection *connection, const uint8_t *payload, s
     enum peers_refusal refusal = check_names(connection, &connection->hello, &link, &why);
     bool dialled = connection->link != NULL;
     if (refusal == PEERS_REFUSAL_NONE && link->dials != dialled) {
-        error_set(&why, ERROR_PROTOCOL, "'%s' and '%s' disagree about who dials", peers->id,
-                  link->id);
+        error_fill(&why, ERROR_PROTOCOL, "'%s' and '%s' disagree about who dials", peers->id,
+                   link->id);
         refusal = PEERS_REFUSAL_OTHER;
     }
     if (refusal == PEERS_REFUSAL_NONE) {
         assert(!dialled || connection->link == link);
         connection->link = link;
         if (peers->callbacks.check_hello != NULL) {
-            error_set(&why, ERROR_REFUSED, "refused by '%s'", peers->id);
+            error_fill(&why, ERROR_REFUSED, "refused by '%s'", peers->id);
             refusal = peers->callbacks.check_hello(&connection->hello, &why, peers->context);
         }
     }
@@ -433,7 +433,7 @@ static void on_refused_frame(struct connection *connection, const uint8_t *paylo
                   LOG_TEXT("why", refusal.reason), LOG_U64("held_back", held_back));
     }
     connection->refused = true;
-    error_set(&error, ERROR_REFUSED, "it refuses us: %s", refusal.reason);
+    error_fill(&error, ERROR_REFUSED, "it refuses us: %s", refusal.reason);
     end(connection, &error, false);
     if (link != NULL && !peers->closing && peers->callbacks.on_refused != NULL) {
         peers->callbacks.on_refused(link->numeric_id, refusal.code, refusal.reason, peers->context);
@@ -567,9 +567,9 @@ static void on_ready(struct tls_stream *stream, const struct tls_peer *peer, voi
         return;
     }
     if (peer->kind != TLS_KIND_NODE || !text_equal(peer->name, link->id)) {
-        error_set(&why, ERROR_DENIED, "%s:%u answers with the certificate of %s '%s', not '%s'",
-                  link->host, link->port, peer->kind == TLS_KIND_NODE ? "node" : "user", peer->name,
-                  link->id);
+        error_fill(&why, ERROR_DENIED, "%s:%u answers with the certificate of %s '%s', not '%s'",
+                   link->host, link->port, peer->kind == TLS_KIND_NODE ? "node" : "user",
+                   peer->name, link->id);
         refuse(connection, PEERS_REFUSAL_CERTIFICATE, &why);
         return;
     }
@@ -629,7 +629,7 @@ void connection_accept(struct peers *peers, struct tls_stream *stream) {
     tls_stream_attach(stream, &stream_callbacks, connection);
     begin_hello(connection, CONNECTION_WAIT_HELLO, FRAME_SET(FRAME_HELLO) | FRAME_SET(FRAME_CLAIM));
     if (peer->kind != TLS_KIND_NODE) {
-        error_set(&why, ERROR_DENIED, "user '%s' at the port for nodes", peer->name);
+        error_fill(&why, ERROR_DENIED, "user '%s' at the port for nodes", peer->name);
         refuse(connection, PEERS_REFUSAL_CERTIFICATE, &why);
     }
 }

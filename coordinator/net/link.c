@@ -16,10 +16,10 @@ static_assert(PEERS_HOST_SIZE <= RESOLVER_NAME_SIZE, "the resolver takes each pe
 static void begin_attempt(struct link *link);
 
 static void forget_error(struct link *link) {
-    (void)error_set(&link->last_error, ERROR_UNAVAILABLE, "%s",
-                    link->dials ? "not connected yet"
-                                : "that node dials, and hasn't got through yet; if it runs, its "
-                                  "log says why");
+    error_fill(&link->last_error, ERROR_UNAVAILABLE, "%s",
+               link->dials ? "not connected yet"
+                           : "that node dials, and hasn't got through yet; if it runs, its "
+                             "log says why");
 }
 
 static void take_peer(struct link *link, const struct peers_peer *peer) {
@@ -56,7 +56,7 @@ static void on_timer(uv_timer_t *timer) {
     struct link *link = timer->data;
     struct error error;
     if (link->phase == DIAL_RESOLVING && link->address_count == 0) {
-        error_set(&error, ERROR_TIMEOUT, "name %s: no answer of the resolver yet", link->host);
+        error_fill(&error, ERROR_TIMEOUT, "name %s: no answer of the resolver yet", link->host);
         link_on_attempt_failed(link, &error, false);
         return;
     }

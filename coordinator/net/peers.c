@@ -227,7 +227,7 @@ enum error_code peers_create(uv_loop_t *loop, const struct clock *clock,
     for (size_t i = 0; i < options->peer_count; i++) {
         if (!text_equal(options->peers[i].id, options->id)) {
             if (peers->link_count == PEERS_MAX) {
-                error_set(error, ERROR_LIMIT, "more than %d peers", PEERS_MAX);
+                error_fill(error, ERROR_LIMIT, "more than %d peers", PEERS_MAX);
                 peers_close(peers, NULL, NULL);
                 return ERROR_LIMIT;
             }

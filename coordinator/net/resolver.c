@@ -394,8 +394,8 @@ static void on_lookup_done(struct resolver_wait *wait) {
     const struct resolver_host *host = lookup->host;
     struct resolver_answer answer = {.count = host->status == 0 ? host->address_count : 0};
     if (host->status != 0) {
-        error_set(&answer.error, ERROR_UNAVAILABLE, "name %s: %s", host->name,
-                  gai_strerror(host->status));
+        error_fill(&answer.error, ERROR_UNAVAILABLE, "name %s: %s", host->name,
+                   gai_strerror(host->status));
     }
     for (size_t i = 0; i < answer.count; i++) {
         answer.addresses[i] = host->addresses[i];

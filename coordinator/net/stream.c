@@ -50,7 +50,7 @@ void stream_end(struct tls_stream *stream, enum error_code code, const char *mes
         return;
     }
     if (stream->state != STREAM_LINGERING) {
-        error_set(&stream->error, code, "%s", message);
+        error_fill(&stream->error, code, "%s", message);
     }
     stream->state = STREAM_CLOSING;
     if (stream->listener != NULL) {
@@ -175,7 +175,7 @@ static void linger(struct tls_stream *stream, const struct error *error) {
 
 static void fail_session(struct tls_stream *stream) {
     struct error error = {.code = ERROR_OK};
-    tls_session_describe_failure(stream->ssl, &stream->check, &error);
+    error.code = tls_session_describe_failure(stream->ssl, &stream->check, &error);
     linger(stream, &error);
 }
 
@@ -345,8 +345,8 @@ enum error_code tls_stream_connect(uv_loop_t *loop, struct tls_identity *identit
     int rv = uv_tcp_connect(&stream->connect, &stream->tcp, address, on_connected);
     if (rv != 0) {
         stream->abandoned = true;
-        error_set(error, ERROR_UNAVAILABLE, "can't connect to %s: %s", stream->address,
-                  uv_strerror(rv));
+        error_fill(error, ERROR_UNAVAILABLE, "can't connect to %s: %s", stream->address,
+                   uv_strerror(rv));
         stream_end(stream, ERROR_UNAVAILABLE, uv_strerror(rv));
         return ERROR_UNAVAILABLE;
     }

@@ -261,10 +261,10 @@ static enum error_code load_certificate(struct tls_identity *identity, const cha
     X509 *leaf = SSL_CTX_get0_certificate(identity->context);
     if (code == ERROR_OK && (code = tls_certificate_read(leaf, &identity->self, error)) != 0) {
         error->code = code = ERROR_INVALID;
-        error_prefix(error, "%s", path);
+        error_add_prefix(error, "%s", path);
     }
     if (code == ERROR_OK && (code = tls_identity_verify(identity, leaf, error)) != ERROR_OK) {
-        error_prefix(error, "%s", path);
+        error_add_prefix(error, "%s", path);
     }
     return code == ERROR_OK ? note_chain(identity, leaf, error) : code;
 }
@@ -277,8 +277,8 @@ static int on_verify(int preverified, X509_STORE_CTX *store_context) {
     }
     X509 *certificate = X509_STORE_CTX_get_current_cert(store_context);
     if (preverified != 1) {
-        tls_certificate_describe(X509_STORE_CTX_get_error(store_context), certificate,
-                                 &check->error);
+        check->error.code = tls_certificate_describe(X509_STORE_CTX_get_error(store_context),
+                                                     certificate, &check->error);
         return 0;
     }
     /* OpenSSL checks the peer's own certificate (depth 0) last, after the rest of the chain. */
@@ -286,10 +286,10 @@ static int on_verify(int preverified, X509_STORE_CTX *store_context) {
         return 1;
     }
     if (tls_certificate_read(certificate, &check->peer, &check->error) != ERROR_OK) {
-        error_prefix(&check->error, "certificate");
+        error_add_prefix(&check->error, "certificate");
     } else if (!text_equal(check->peer.cluster, check->cluster)) {
-        error_set(&check->error, ERROR_DENIED, "certificate of cluster '%s', ours is '%s'",
-                  check->peer.cluster, check->cluster);
+        error_fill(&check->error, ERROR_DENIED, "certificate of cluster '%s', ours is '%s'",
+                   check->peer.cluster, check->cluster);
     } else {
         return 1;
     }

@@ -59,8 +59,8 @@ void tls_files_tell_of_other_kind(const char *directory, enum tls_kind kind, str
     if (!is_present(directory, own_names[kind].certificate) &&
         !is_present(directory, secret_names.certificate) &&
         is_present(directory, own_names[other].certificate)) {
-        (void)error_set(error, ERROR_NOT_FOUND, "%s holds a %s's certificate, and no %s", directory,
-                        other == TLS_KIND_NODE ? "node" : "user", own_names[kind].certificate);
+        error_fill(error, ERROR_NOT_FOUND, "%s holds a %s's certificate, and no %s", directory,
+                   other == TLS_KIND_NODE ? "node" : "user", own_names[kind].certificate);
     }
 }
 

@@ -60,8 +60,7 @@ static void begin_write(const struct node_config *config, const struct buffer *t
     if (saver.is_writing) {
         (void)pthread_detach(thread);
     } else {
-        (void)error_set(&saver.error, ERROR_NO_MEMORY,
-                        "no memory or thread to write the incidents");
+        error_fill(&saver.error, ERROR_NO_MEMORY, "no memory or thread to write the incidents");
     }
 }
 

@@ -88,14 +88,14 @@ static void run(void *context) {
     if (call->answer != 0) {
         call->response.status = call->answer;
     } else if (atomic_load(&call->cancelled)) {
-        error_set(error, ERROR_CANCELLED, "cancelled");
+        error_fill(error, ERROR_CANCELLED, "cancelled");
     } else if (code != CURLE_OK) {
         curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->response.status);
-        error_set(error, ERROR_UNAVAILABLE, "%s",
-                  call->curl_text[0] != '\0' ? call->curl_text : curl_easy_strerror(code));
+        error_fill(error, ERROR_UNAVAILABLE, "%s",
+                   call->curl_text[0] != '\0' ? call->curl_text : curl_easy_strerror(code));
     }
     if (call->answer != 0 && call->answer / 100 != 2) {
-        error_set(error, ERROR_UNAVAILABLE, "the mail server answers %ld", call->answer);
+        error_fill(error, ERROR_UNAVAILABLE, "the mail server answers %ld", call->answer);
     }
     (void)uv_async_send(&call->ended);
 }

@@ -45,7 +45,7 @@ static enum probe_result_code read_authorities(struct probe_files *files, const 
                                         X509_V_FLAG_TRUSTED_FIRST | X509_V_FLAG_PARTIAL_CHAIN) == 1;
     sk_X509_pop_free(certificates, X509_free);
     if (!good) {
-        (void)error_set(&files->why, ERROR_NO_MEMORY, "no memory for the certificates of %s", path);
+        error_fill(&files->why, ERROR_NO_MEMORY, "no memory for the certificates of %s", path);
     }
     return good ? PROBE_OK : PROBE_CA_FILE;
 }
@@ -57,8 +57,8 @@ static bool can_be_used(struct probe_files *files, const char *path) {
     bool good = context != NULL && probe_files_use(files, context);
     const char *why = ERR_reason_error_string(ERR_peek_last_error());
     if (!good) {
-        (void)error_set(&files->why, ERROR_INVALID, "%s can't be used: %s", path,
-                        why != NULL ? why : "OpenSSL doesn't say why");
+        error_fill(&files->why, ERROR_INVALID, "%s can't be used: %s", path,
+                   why != NULL ? why : "OpenSSL doesn't say why");
     }
     SSL_CTX_free(context);
     return good;
@@ -79,8 +79,8 @@ static enum probe_result_code read_own(struct probe_files *files,
                                        : PROBE_KEY_FILE;
     }
     if (!pem_belongs(files->certificate, files->key)) {
-        (void)error_set(why, ERROR_INVALID, "%s doesn't belong to the certificate in %s",
-                        target->key_file, target->cert_file);
+        error_fill(why, ERROR_INVALID, "%s doesn't belong to the certificate in %s",
+                   target->key_file, target->cert_file);
         return PROBE_KEY_OTHER;
     }
     return can_be_used(files, target->cert_file) ? PROBE_OK : PROBE_CERT_FILE;

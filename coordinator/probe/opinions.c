@@ -209,7 +209,7 @@ static void note_check(void *context, const struct probe_check_view *check) {
     uint32_t check_index = spec_find_check(&notes->spec->services[target->service], target->check);
     struct report_checks *checks = &notes->report->opinions[target->service][target->region].checks;
     if (target->is_source) {
-        checks->silences[check_index] = (uint8_t)silence_of(check->debounce);
+        checks->silences[check_index] = silence_of(check->debounce);
     }
     if (ends && (checks->certificate_end_wall_ms == 0 ||
                  certificate->end_wall_ms < checks->certificate_end_wall_ms)) {

@@ -103,8 +103,8 @@ bool program_query_has_ended(struct program_query *query, const char **ret_outpu
     siginfo_t end = {.si_pid = 0};
     (void)waitid(P_PID, (id_t)query->pid, &end, WEXITED | WNOHANG | WNOWAIT);
     if (!read_stream(&query->output) || !read_stream(&query->errors)) {
-        (void)error_set(error, ERROR_LIMIT, "the program printed more than %d bytes",
-                        PROGRAM_QUERY_OUTPUT_BYTES);
+        error_fill(error, ERROR_LIMIT, "the program printed more than %d bytes",
+                   PROGRAM_QUERY_OUTPUT_BYTES);
         return true;
     }
     if (end.si_pid == 0) {
@@ -122,8 +122,8 @@ bool program_query_has_ended(struct program_query *query, const char **ret_outpu
     char words[PROGRAM_WORDS_SIZE], line[PROGRAM_WORDS_SIZE];
     (void)TEXT_COPY(report.output, query->errors.text);
     (void)program_last_line(&report, line, sizeof line);
-    (void)error_set(error, ERROR_UNAVAILABLE, "the program %s%s%s",
-                    program_describe(&report, words), line[0] == '\0' ? "" : ": ", line);
+    error_fill(error, ERROR_UNAVAILABLE, "the program %s%s%s", program_describe(&report, words),
+               line[0] == '\0' ? "" : ": ", line);
     return true;
 }
 

@@ -67,16 +67,16 @@ static enum peers_refusal check_hello(const struct peer_hello *hello, struct err
     uint32_t position = member_index(round, hello->numeric_id);
     if (hello->boot != 0) {
         round->has_run = round->options->peers[position].name;
-        (void)error_set(reason, ERROR_REFUSED, "node %s %s", self,
-                        round->is_made ? "is about to start" : "has an empty data directory");
+        error_fill(reason, ERROR_REFUSED, "node %s %s", self,
+                   round->is_made ? "is about to start" : "has an empty data directory");
         return PEERS_REFUSAL_OTHER;
     }
     /* Logs that begin with different members could elect two leaders. */
     if (memcmp(hello->storage_uuid, round->members_digest, sizeof hello->storage_uuid) != 0) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "nodes %s and %s have different names in `peers`: give every node the "
-                        "same list",
-                        self, hello->node);
+        error_fill(reason, ERROR_REFUSED,
+                   "nodes %s and %s have different names in `peers`: give every node the "
+                   "same list",
+                   self, hello->node);
         return PEERS_REFUSAL_OTHER;
     }
     round->made |= (uint32_t)(hello->last_log_index > 0) << position;

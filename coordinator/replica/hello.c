@@ -58,11 +58,11 @@ static enum peers_refusal check_incarnation(struct replica *replica, const struc
         is_outside_recovery(replica, hello->numeric_id)) {
         struct claim claim;
         replica_fill_claim(&claim, replica);
-        (void)error_set(reason, ERROR_REFUSED,
-                        "the group was made again (incarnation %" PRIu64
-                        "), and node %s has the log of another group: stop that node, wipe it and "
-                        "let it join under a new name",
-                        own, hello->node);
+        error_fill(reason, ERROR_REFUSED,
+                   "the group was made again (incarnation %" PRIu64
+                   "), and node %s has the log of another group: stop that node, wipe it and "
+                   "let it join under a new name",
+                   own, hello->node);
         return raft_state(&replica->raft) == RAFT_LEADER && claim.has_adopted
                    ? PEERS_REFUSAL_INCARNATION
                    : PEERS_REFUSAL_OTHER;
@@ -71,41 +71,40 @@ static enum peers_refusal check_incarnation(struct replica *replica, const struc
     if (own == 0 && replica->trust == TRUST_DAMAGED &&
         replica_member_of(replica, hello->numeric_id) == REPLICA_STRANGER &&
         !is_incarnation_of_a_member(replica, hello->incarnation)) {
-        (void)error_set(
-            reason, ERROR_REFUSED,
-            "this node's state is damaged, so it can't tell whether node %s is of its "
-            "group: start or restart a member that this node knows, or replace this node",
-            hello->node);
+        error_fill(reason, ERROR_REFUSED,
+                   "this node's state is damaged, so it can't tell whether node %s is of its "
+                   "group: start or restart a member that this node knows, or replace this node",
+                   hello->node);
         return PEERS_REFUSAL_OTHER;
     }
     if (own == 0 || hello->incarnation == 0 || hello->incarnation == own) {
         return PEERS_REFUSAL_NONE;
     }
-    (void)error_set(reason, ERROR_REFUSED,
-                    "nodes %s and %s belong to different incarnations of the group (%" PRIu64
-                    " and %" PRIu64 "), since one was made by `recover` or `restore`",
-                    replica->node, hello->node, own, hello->incarnation);
+    error_fill(reason, ERROR_REFUSED,
+               "nodes %s and %s belong to different incarnations of the group (%" PRIu64
+               " and %" PRIu64 "), since one was made by `recover` or `restore`",
+               replica->node, hello->node, own, hello->incarnation);
     return PEERS_REFUSAL_OTHER;
 }
 
 static enum peers_refusal check_version(const struct replica *replica,
                                         const struct peer_hello *hello, struct error *reason) {
     if (hello->feature_level < replica->state->feature_level) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "the group is at feature level %" PRIu32 ", and the version of node %s "
-                        "(%.32s) supports %" PRIu32 ": install a newer one there",
-                        replica->state->feature_level, hello->node, hello->version,
-                        hello->feature_level);
+        error_fill(reason, ERROR_REFUSED,
+                   "the group is at feature level %" PRIu32 ", and the version of node %s "
+                   "(%.32s) supports %" PRIu32 ": install a newer one there",
+                   replica->state->feature_level, hello->node, hello->version,
+                   hello->feature_level);
         return PEERS_REFUSAL_VERSION;
     }
     /* This node may be the only new one in a group that still works. The refusal VERSION would stop
      * every node that receives it, and so the whole group. */
     if (hello->feature_level < FEATURE_LEVEL_FLOOR) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "node %.40s runs %.16s, which is too old to work beside %.40s: stop all "
-                        "nodes and upgrade them together, or install release " RELEASE_OF_FLOOR
-                        " on all nodes first",
-                        hello->node, hello->version, replica->node);
+        error_fill(reason, ERROR_REFUSED,
+                   "node %.40s runs %.16s, which is too old to work beside %.40s: stop all "
+                   "nodes and upgrade them together, or install release " RELEASE_OF_FLOOR
+                   " on all nodes first",
+                   hello->node, hello->version, replica->node);
         return PEERS_REFUSAL_OTHER;
     }
     return PEERS_REFUSAL_NONE;
@@ -176,19 +175,18 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
     bool has_other_disk =
         is_another(known_storage(replica, hello->numeric_id), hello->storage_uuid);
     if (has_other_disk && replica->trust == TRUST_PROVEN) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "node %s is known with another disk, so entries that it acknowledged are "
-                        "lost: it must join under a new name",
-                        hello->node);
+        error_fill(reason, ERROR_REFUSED,
+                   "node %s is known with another disk, so entries that it acknowledged are "
+                   "lost: it must join under a new name",
+                   hello->node);
         return PEERS_REFUSAL_STORAGE;
     }
     /* This refusal isn't final, because the fault may be in this node's own state. */
     if (has_other_disk || has_unknown_disk(replica, hello)) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "node %s had another disk, and this node's state is %s, so it can't "
-                        "tell whether the group has accepted the new disk",
-                        hello->node,
-                        replica->trust == TRUST_DAMAGED ? "damaged" : "not yet confirmed");
+        error_fill(reason, ERROR_REFUSED,
+                   "node %s had another disk, and this node's state is %s, so it can't "
+                   "tell whether the group has accepted the new disk",
+                   hello->node, replica->trust == TRUST_DAMAGED ? "damaged" : "not yet confirmed");
         return PEERS_REFUSAL_OTHER;
     }
     if (replica_has_gone_back(replica, hello, reason)) {
@@ -197,19 +195,19 @@ enum peers_refusal replica_check_hello(const struct peer_hello *hello, struct er
     if (raft_state(&replica->raft) == RAFT_LEADER &&
         raft_match_index(&replica->raft, hello->numeric_id, &match_index) == 0 &&
         hello->last_log_index < match_index) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "the log of node %s ends at %" PRIu64
-                        ", but it had acknowledged %llu: wipe it and let it join under a new name",
-                        hello->node, hello->last_log_index, match_index);
+        error_fill(reason, ERROR_REFUSED,
+                   "the log of node %s ends at %" PRIu64
+                   ", but it had acknowledged %llu: wipe it and let it join under a new name",
+                   hello->node, hello->last_log_index, match_index);
         return PEERS_REFUSAL_LOG_BEHIND;
     }
     /* This refusal isn't final, because it may also hit a member that was added a moment ago. */
     if (is_removed) {
-        (void)error_set(reason, ERROR_REFUSED,
-                        "node %s was removed from the group: stop it, revoke its certificate, and "
-                        "delete it from `peers`. To use that machine again, wipe it and give it a "
-                        "new name",
-                        hello->node);
+        error_fill(reason, ERROR_REFUSED,
+                   "node %s was removed from the group: stop it, revoke its certificate, and "
+                   "delete it from `peers`. To use that machine again, wipe it and give it a "
+                   "new name",
+                   hello->node);
         return PEERS_REFUSAL_REMOVED;
     }
     return PEERS_REFUSAL_NONE;

@@ -52,8 +52,8 @@ static enum peers_refusal check_hello(const struct peer_hello *hello, struct err
     struct roll_call *call = context;
     on_claim(hello->node, &(struct claim){.has_log = hello->boot != 0 && hello->last_log_index > 0},
              call);
-    (void)error_set(reason, ERROR_REFUSED, "node %s is stopped, and a recovery is being prepared",
-                    call->options->node);
+    error_fill(reason, ERROR_REFUSED, "node %s is stopped, and a recovery is being prepared",
+               call->options->node);
     return PEERS_REFUSAL_OTHER;
 }
 

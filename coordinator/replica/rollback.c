@@ -114,21 +114,21 @@ bool replica_has_gone_back(struct replica *replica, const struct peer_hello *hel
     }
     const struct peer_mark *mark = &peer->mark;
     if (hello->last_log_index < mark->held) {
-        (void)error_set(&what, ERROR_REFUSED,
-                        "its log ends at %" PRIu64 ", and it had all up to %" PRIu64,
-                        hello->last_log_index, mark->held);
+        error_fill(&what, ERROR_REFUSED,
+                   "its log ends at %" PRIu64 ", and it had all up to %" PRIu64,
+                   hello->last_log_index, mark->held);
     } else if (hello->boot < mark->boot) {
-        (void)error_set(&what, ERROR_REFUSED, "it has forgotten its last start");
+        error_fill(&what, ERROR_REFUSED, "it has forgotten its last start");
     } else if (is_refused(peer, hello->boot)) {
-        (void)error_set(&what, ERROR_REFUSED, "it has forgotten term %" PRIu64, mark->term);
+        error_fill(&what, ERROR_REFUSED, "it has forgotten term %" PRIu64, mark->term);
     }
     if (what.code == ERROR_OK || !refuse(replica, peer)) {
         return false;
     }
-    (void)error_set(reason, ERROR_REFUSED,
-                    "its data directory was restored from an older copy (%.80s): wipe it and let "
-                    "it join under a new name",
-                    what.message);
+    error_fill(reason, ERROR_REFUSED,
+               "its data directory was restored from an older copy (%.80s): wipe it and let "
+               "it join under a new name",
+               what.message);
     return true;
 }
 

@@ -23,8 +23,8 @@
 /* --- on the pool's thread, which alone uses the batch `under_way` and the files --- */
 
 static bool fail_file(const struct replica *replica, struct small_batch *batch, const char *name) {
-    (void)error_set(&batch->error, ERROR_IO, "data directory %s: can't write %s: %s",
-                    replica->storage.directory, name, strerror(errno));
+    error_fill(&batch->error, ERROR_IO, "data directory %s: can't write %s: %s",
+               replica->storage.directory, name, strerror(errno));
     return false;
 }
 

@@ -236,7 +236,7 @@ static int become_user_of_node(struct noctuad *node, char user[NAME_SIZE]) {
         (void)(entry != NULL ? text_append(user, NAME_SIZE, "%s", entry->pw_name)
                              : text_append(user, NAME_SIZE, "%u", (unsigned)geteuid()));
         if (config_path != NULL && access(config_path, R_OK) != 0) {
-            (void)error_set(&error, ERROR_IO, "%s: %s", config_path, strerror(errno));
+            error_fill(&error, ERROR_IO, "%s: %s", config_path, strerror(errno));
             status = tell_failure(node, user, error.message);
         }
     }

@@ -160,7 +160,7 @@ static enum error_code load_certificate(const struct work *work, struct tls_iden
                                strlen(file->text), error);
     }
     if (code == ERROR_OK && node_load_identity(&config, ret_identity, error) != ERROR_OK) {
-        (void)error_prefix(error, "the bundle's certificate can't be used");
+        error_add_prefix(error, "the bundle's certificate can't be used");
         code = error->code = ERROR_INVALID;
     }
     directory_remove(config.tls);

@@ -163,8 +163,8 @@ static void follow_reading(struct database_watch *watch, struct watched *watched
     if (program_query_has_ended(reader->query, &output, &error)) {
         end_reading(watch, watched, region, output, &error);
     } else if (watched->history.now_ms - reader->began_ms >= timeout_ms) {
-        (void)error_set(&error, ERROR_TIMEOUT, "the program didn't end within its timeout of %s",
-                        text_from_duration_ms(timeout_ms, limit));
+        error_fill(&error, ERROR_TIMEOUT, "the program didn't end within its timeout of %s",
+                   text_from_duration_ms(timeout_ms, limit));
         end_reading(watch, watched, region, NULL, &error);
     }
 }

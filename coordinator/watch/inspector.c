@@ -224,8 +224,8 @@ static bool bucket_is_silent(const struct inspector *inspector, const struct spe
          * from assuming that role, and then says nothing about reads with another role. */
         if (inspector->latch_was_silent[s] && text_equal(earlier->id, bucket->id) &&
             text_equal(earlier->role, bucket->role)) {
-            (void)error_set(ret_error, ERROR_TIMEOUT, "the bucket %s didn't answer for %s",
-                            bucket->id, spec->services[s].name);
+            error_fill(ret_error, ERROR_TIMEOUT, "the bucket %s didn't answer for %s", bucket->id,
+                       spec->services[s].name);
             return true;
         }
     }

@@ -276,7 +276,7 @@ static void conclude_survey(struct survey *survey, uint32_t service) {
         latch_write_timer_script(state->cluster, spec, move, &script);
     }
     if (script.failed) {
-        (void)error_set(&error, ERROR_NO_MEMORY, "out of memory");
+        error_fill(&error, ERROR_NO_MEMORY, "out of memory");
     }
     result.script = script.data;
     end_survey(survey, error.code == ERROR_OK ? NULL : &error,
@@ -344,7 +344,7 @@ static void on_survey_zone(void *context, const struct error *error,
     struct error problem = error != NULL ? *error : spec_changed;
     bool has_obstacle = error == NULL && reading->obstacle[0] != '\0';
     if (has_obstacle) {
-        (void)error_set(&problem, ERROR_CONFLICT, "%s", reading->obstacle);
+        error_fill(&problem, ERROR_CONFLICT, "%s", reading->obstacle);
     }
     if (error != NULL || has_obstacle || service == NONE_INDEX) {
         end_survey(survey, &problem, NULL);

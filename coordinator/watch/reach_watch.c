@@ -269,7 +269,7 @@ static void on_test_write(void *context, const struct error *error, const char *
     struct request request = unwrap_request(context);
     struct error denied;
     if (denial != NULL) {
-        (void)error_set(&denied, ERROR_DENIED, "%s", denial);
+        error_fill(&denied, ERROR_DENIED, "%s", denial);
         error = &denied;
     }
     end_test(&request, error);

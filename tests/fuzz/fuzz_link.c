@@ -29,7 +29,7 @@ static enum peers_refusal check_hello(const struct peer_hello *hello, struct err
     (void)context;
     assert(text_is_name(hello->node, TLS_NAME_SIZE - 1));
     if (hello->boot == 13) {
-        (void)error_set(reason, ERROR_REFUSED, "boot %s", hello->version);
+        error_fill(reason, ERROR_REFUSED, "boot %s", hello->version);
         return PEERS_REFUSAL_OTHER;
     }
     return PEERS_REFUSAL_NONE;

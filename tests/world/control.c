@@ -497,7 +497,7 @@ enum error_code control_load_records(struct world *world, const char *path, stru
     json_object_foreach(file, key, sets) {
         code = control_load_zone(world, key, sets, error);
         if (code != ERROR_OK) {
-            (void)error_prefix(error, "%s: %s", path, key);
+            error_add_prefix(error, "%s: %s", path, key);
             break;
         }
     }

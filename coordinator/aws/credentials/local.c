@@ -42,7 +42,7 @@ static void fetch_end(struct fetch *fetch, const struct credential_result *resul
 }
 
 static void fetch_fail(struct fetch *fetch, struct error *error) {
-    error_prefix(error, "%s", fetch->who);
+    error_add_prefix(error, "%s", fetch->who);
     fetch_end(fetch, &(struct credential_result){.error = error});
 }
 
@@ -62,10 +62,11 @@ static void on_keys(void *context, const struct http_response *response) {
     struct error error = response->error;
     struct credential credential = {.expires = false};
     if (error.code == ERROR_OK && response->status != 200) {
-        error_set(&error, ERROR_UNAVAILABLE, "HTTP status %ld", response->status);
+        error_fill(&error, ERROR_UNAVAILABLE, "HTTP status %ld", response->status);
     }
     if (error.code == ERROR_OK) {
-        credential_read_json(response->body, response->body_size_bytes, &credential, &error);
+        error.code =
+            credential_read_json(response->body, response->body_size_bytes, &credential, &error);
     }
     if (error.code != ERROR_OK) {
         fetch_fail(fetch, &error);
@@ -172,15 +173,15 @@ static void on_role(void *context, const struct http_response *response) {
     char role[129];
     struct buffer path = {.limit_bytes = 512};
     if (error.code == ERROR_OK && response->status == 404) {
-        error_set(&error, ERROR_NOT_FOUND, "the instance has no role attached");
+        error_fill(&error, ERROR_NOT_FOUND, "the instance has no role attached");
     } else if (error.code == ERROR_OK &&
                (response->status != 200 || !first_line(response, role, sizeof role))) {
-        error_set(&error, ERROR_PROTOCOL, "no role, HTTP status %ld", response->status);
+        error_fill(&error, ERROR_PROTOCOL, "no role, HTTP status %ld", response->status);
     }
     if (error.code == ERROR_OK) {
         buffer_append_text(&path, ROLE_PATH);
         if (!aws_append_encoded(&path, role)) {
-            error_set(&error, ERROR_LIMIT, "too long a role");
+            error_fill(&error, ERROR_LIMIT, "too long a role");
         }
     }
     if (error.code == ERROR_OK) {
@@ -197,7 +198,8 @@ static void on_token(void *context, const struct http_response *response) {
     struct error error = response->error;
     if (error.code == ERROR_OK &&
         (response->status != 200 || !first_line(response, token, sizeof token))) {
-        error_set(&error, ERROR_UNAVAILABLE, "no session token, HTTP status %ld", response->status);
+        error_fill(&error, ERROR_UNAVAILABLE, "no session token, HTTP status %ld",
+                   response->status);
     }
     if (error.code != ERROR_OK) {
         fetch_fail(fetch, &error);
@@ -223,7 +225,7 @@ enum error_code credential_metadata_find(const char *endpoint, const char *mode,
     }
     enum error_code code = http_check_url(url, true, error);
     if (code != ERROR_OK) {
-        error_prefix(error, "AWS_EC2_METADATA_SERVICE_ENDPOINT");
+        error_add_prefix(error, "AWS_EC2_METADATA_SERVICE_ENDPOINT");
         return code;
     }
     aws_strip_slashes(url);

@@ -93,9 +93,9 @@ static void on_last_place(void *context, const struct credential_result *result)
     struct error error;
     const char *credentials = fetch->profile.shortfall[AWS_PROFILE_CREDENTIALS];
     const char *config = fetch->profile.shortfall[AWS_PROFILE_CONFIG];
-    error_set(&error, result->error->code,
-              "no AWS credentials: none in the environment, no container's; %.80s; %s%s%s",
-              result->error->message, credentials, config[0] != '\0' ? "; " : "", config);
+    error_fill(&error, result->error->code,
+               "no AWS credentials: none in the environment, no container's; %.80s; %s%s%s",
+               result->error->message, credentials, config[0] != '\0' ? "; " : "", config);
     fetch_fail(fetch, &error);
 }
 
@@ -129,8 +129,8 @@ static bool try_environment(struct fetch *fetch) {
     }
     struct aws_keys keys;
     if (id[0] == '\0' || secret[0] == '\0') {
-        error_set(&error, ERROR_INVALID,
-                  "only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set");
+        error_fill(&error, ERROR_INVALID,
+                   "only one of AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY is set");
         fetch_fail(fetch, &error);
     } else if (read_environment(&keys, &error) != ERROR_OK) {
         fetch_fail(fetch, &error);
@@ -147,7 +147,7 @@ static void fetch_web_identity(struct fetch *fetch, const char *token_file,
     size_t size_bytes = 0;
     struct error error;
     if (file_read_text(token_file, TOKEN_FILE_MAX_BYTES, &token, &size_bytes, &error) != ERROR_OK) {
-        error_prefix(&error, "web identity token");
+        error_add_prefix(&error, "web identity token");
         fetch_fail(fetch, &error);
         return;
     }
@@ -178,8 +178,8 @@ static bool try_web_identity(struct fetch *fetch, const struct aws_profile *prof
     }
     if (role.role_arn[0] == '\0') {
         struct error error;
-        error_set(&error, ERROR_INVALID,
-                  "there is a web identity token, but no role for it: set AWS_ROLE_ARN");
+        error_fill(&error, ERROR_INVALID,
+                   "there is a web identity token, but no role for it: set AWS_ROLE_ARN");
         fetch_fail(fetch, &error);
     } else {
         fetch_web_identity(fetch, token_file, &role);
@@ -199,8 +199,8 @@ static bool try_keys(struct fetch *fetch, const struct aws_keys *keys) {
         return false;
     }
     if (keys->secret_access_key[0] == '\0') {
-        error_set(&error, ERROR_INVALID,
-                  "the AWS profile has aws_access_key_id, but no aws_secret_access_key beside it");
+        error_fill(&error, ERROR_INVALID,
+                   "the AWS profile has aws_access_key_id, but no aws_secret_access_key beside it");
         fetch_fail(fetch, &error);
     } else {
         take_keys(fetch, keys);
@@ -226,8 +226,8 @@ static bool try_profile(struct fetch *fetch, const struct aws_profile *profile) 
     }
     if (profile->sso_session[0] != '\0') { /* botocore tries this before the keys */
         struct error error;
-        error_set(&error, ERROR_UNSUPPORTED,
-                  "the AWS profile uses single sign-on, for which a person has to log in");
+        error_fill(&error, ERROR_UNSUPPORTED,
+                   "the AWS profile uses single sign-on, for which a person has to log in");
         fetch_fail(fetch, &error);
         return true;
     }
@@ -239,7 +239,7 @@ static void fetch_metadata(struct fetch *fetch, credential_cb on_result) {
     char url[AWS_URL_SIZE];
     struct error error;
     if (strcasecmp(environment("AWS_EC2_METADATA_DISABLED", ""), "true") == 0) {
-        error_set(&error, ERROR_NOT_FOUND, "instance metadata is switched off");
+        error_fill(&error, ERROR_NOT_FOUND, "instance metadata is switched off");
     } else if (credential_metadata_find(
                    environment("AWS_EC2_METADATA_SERVICE_ENDPOINT", profile->metadata_endpoint),
                    environment("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE",
@@ -293,8 +293,8 @@ static void fetch_named_place(struct fetch *fetch, const char *name) {
     } else if (strcasecmp(name, "EcsContainer") == 0 && credential_container_is_set()) {
         credential_container_fetch(fetch->source->http, on_credentials, fetch);
     } else if (strcasecmp(name, "Environment") != 0 || !try_environment(fetch)) {
-        error_set(&error, ERROR_NOT_FOUND,
-                  "the AWS profile's credential_source '%.40s' gives no credentials here", name);
+        error_fill(&error, ERROR_NOT_FOUND,
+                   "the AWS profile's credential_source '%.40s' gives no credentials here", name);
         fetch_fail(fetch, &error);
     }
 }
@@ -321,9 +321,9 @@ static void fetch_role(struct fetch *fetch) {
         if (try_profile(fetch, profile)) {
             return;
         }
-        error_set(&error, ERROR_NOT_FOUND, "the AWS profile's source_profile: %s; %s",
-                  profile->shortfall[AWS_PROFILE_CREDENTIALS],
-                  profile->shortfall[AWS_PROFILE_CONFIG]);
+        error_fill(&error, ERROR_NOT_FOUND, "the AWS profile's source_profile: %s; %s",
+                   profile->shortfall[AWS_PROFILE_CREDENTIALS],
+                   profile->shortfall[AWS_PROFILE_CONFIG]);
         break;
     }
     fetch_fail(fetch, &error);
@@ -372,9 +372,9 @@ void credential_source_fetch(struct credential_source *source, credential_cb on_
     if (aws_profile_load(profile_name(), &fetch->profile, &error) != ERROR_OK) {
         fetch_fail(fetch, &error);
     } else if (!fetch->profile.found && given[0] != '\0') {
-        error_set(&error, ERROR_NOT_FOUND, "there is no AWS profile '%.40s': %s; %s", given,
-                  fetch->profile.shortfall[AWS_PROFILE_CREDENTIALS],
-                  fetch->profile.shortfall[AWS_PROFILE_CONFIG]);
+        error_fill(&error, ERROR_NOT_FOUND, "there is no AWS profile '%.40s': %s; %s", given,
+                   fetch->profile.shortfall[AWS_PROFILE_CREDENTIALS],
+                   fetch->profile.shortfall[AWS_PROFILE_CONFIG]);
         fetch_fail(fetch, &error);
     } else if (assumes_role(&fetch->profile)) {
         fetch_role(fetch);

@@ -126,8 +126,8 @@ static void on_response(void *context, const struct http_response *response) {
     if (error.code == ERROR_OK && response->status != 200) {
         aws_error_read(response->status, response->body, response->body_size_bytes, &refused);
         result.keys_refused = refused.class == AWS_ERROR_CREDENTIALS;
-        error_set(&error, aws_error_code(refused.class), "%s%s%.200s", refused.code,
-                  refused.code[0] == '\0' ? "" : ": ", refused.message);
+        error_fill(&error, aws_error_code(refused.class), "%s%s%.200s", refused.code,
+                   refused.code[0] == '\0' ? "" : ": ", refused.message);
     }
     if (error.code == ERROR_OK) {
         error.code =
@@ -139,7 +139,7 @@ static void on_response(void *context, const struct http_response *response) {
         return;
     }
     if (error.code != ERROR_OK) {
-        error_prefix(&error, "STS");
+        error_add_prefix(&error, "STS");
     }
     result.error = error.code == ERROR_OK ? NULL : &error;
     result.credential = error.code == ERROR_OK ? &credential : NULL;

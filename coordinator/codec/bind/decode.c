@@ -173,7 +173,7 @@ static enum error_code read_array(const struct bind_row *row, const ProtobufCFie
         char *to = core + row->core + (first + i) % row->max * row->size;
         code = read_element(row, field, array + i * bind_element_size(field), core, to, error);
         if (code != ERROR_OK) {
-            error_prefix(error, "[%zu]", i);
+            error_add_prefix(error, "[%zu]", i);
         }
     }
     return code;
@@ -200,7 +200,7 @@ enum error_code bind_from_wire(const struct bind_table *table, const ProtobufCMe
                                   (char *)core + row->core, error)
                    : read_array(row, field, message, core, error);
         if (code != ERROR_OK) {
-            error_prefix(error, "%s", row->name);
+            error_add_prefix(error, "%s", row->name);
         }
     }
     return code;

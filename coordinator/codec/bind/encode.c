@@ -237,7 +237,7 @@ static enum error_code write_array(const struct bind_row *row,
         enum error_code code =
             write_element(row, field, arena, core, at, check, array + i * size, error);
         if (code != ERROR_OK) {
-            error_prefix(error, "[%" PRIu64 "]", i);
+            error_add_prefix(error, "[%" PRIu64 "]", i);
             return code;
         }
     }
@@ -263,7 +263,7 @@ enum error_code bind_to_wire(const struct bind_table *table, struct arena *arena
                                 (char *)message + field->offset, error)
                 : write_array(row, field, arena, core, check, message, error);
         if (code != ERROR_OK) {
-            error_prefix(error, "%s", row->name);
+            error_add_prefix(error, "%s", row->name);
             return code;
         }
     }

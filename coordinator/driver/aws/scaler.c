@@ -315,7 +315,7 @@ static struct driver_sent classify_failure(const struct operation *op,
 
 static void end_failed(struct operation *op, const struct aws_reply *reply, struct error *error) {
     if (op->location.name[0] != '\0') {
-        error_prefix(error, "%.64s in %s", op->location.name, op->location.region);
+        error_add_prefix(error, "%.64s in %s", op->location.name, op->location.region);
     }
     if (op->on_look != NULL) {
         end_look(op, error, NULL);

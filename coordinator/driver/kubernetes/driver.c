@@ -98,7 +98,7 @@ static void end_look(struct operation *op, const struct error *error) {
     } else if (op->other_namespace[0] != '\0' &&
                (error->code == ERROR_NOT_FOUND || error->code == ERROR_DENIED)) {
         explained = *error;
-        (void)error_prefix(&explained, OTHER_NAMESPACE, op->other_namespace);
+        error_add_prefix(&explained, OTHER_NAMESPACE, op->other_namespace);
         error = &explained;
     }
     /* The cluster's machines aren't read. In EKS they are taken to be on-demand instances. */
@@ -347,9 +347,9 @@ static void handle_read_reply(struct operation *op, const struct http_response *
     if (!json_is_object(json)) {
         struct error error;
         json_decref(json);
-        (void)error_set(&error, ERROR_PROTOCOL,
-                        "the answer is no JSON: is this the API of a cluster, without a login page "
-                        "in between?");
+        error_fill(&error, ERROR_PROTOCOL,
+                   "the answer is no JSON: is this the API of a cluster, without a login page "
+                   "in between?");
         end_failed(op, &error);
     } else if (op->step == READ_OBJECT) {
         op->object = json;

@@ -223,7 +223,7 @@ static void on_describe_cluster_reply(void *context, const struct aws_reply *rep
         store_cluster(entry, &cluster);
     }
     if (error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
-        error_prefix(&error, "EKS in %s", entry->name.region);
+        error_add_prefix(&error, "EKS in %s", entry->name.region);
     }
     finish_describe_cluster(entry, error.code == ERROR_OK ? NULL : &error);
 }
@@ -321,7 +321,7 @@ void eks_get(struct eks *eks, const struct kubernetes_location *location, bool r
     if (eks_name_read(location->cluster, location->region, &name, &error) == ERROR_OK) {
         entry = find_entry(eks, &name, location);
         if (entry == NULL) {
-            error_set(&error, ERROR_LIMIT, "more than %d EKS clusters", CLUSTER_MAX);
+            error_fill(&error, ERROR_LIMIT, "more than %d EKS clusters", CLUSTER_MAX);
         }
     }
     if (entry == NULL) {

@@ -57,10 +57,10 @@ __attribute__((format(printf, 4, 5))) static void record_error(struct reader *re
     uint32_t line = node == NULL ? 0 : node->line;
     const struct finding *warning = find_warning(reader, line);
     if (line == 0) {
-        error_set(&reader->error, code, "%.100s: %s", reader->file_name, words);
+        error_fill(&reader->error, code, "%.100s: %s", reader->file_name, words);
     } else {
-        error_set(&reader->error, code, "%.100s:%" PRIu32 ": %s", reader->file_name, line,
-                  warning != NULL ? warning->message : words);
+        error_fill(&reader->error, code, "%.100s:%" PRIu32 ": %s", reader->file_name, line,
+                   warning != NULL ? warning->message : words);
     }
 }
 

@@ -34,14 +34,14 @@ static void explain_forbidden(const struct kubernetes_location *location, const 
     const char *user = strstr(words, "User \"");
     bool is_object = text_equal(resource, location->resource);
     if (user == NULL || strstr(user, " cannot ") == NULL) {
-        (void)error_set(&ret->error, ERROR_REFUSED, "refused (403): %s", words);
+        error_fill(&ret->error, ERROR_REFUSED, "refused (403): %s", words);
         return;
     }
-    (void)error_set(&ret->error, ERROR_DENIED,
-                    "add {apiGroups: [%s], resources: [%s], verbs: [%s, patch]} to Noctua's Role "
-                    "in namespace %s (deploy/kubernetes/rbac.yaml): %s",
-                    is_object ? "apps" : "autoscaling", resource, is_object ? "get" : "list",
-                    location->namespace, user);
+    error_fill(&ret->error, ERROR_DENIED,
+               "add {apiGroups: [%s], resources: [%s], verbs: [%s, patch]} to Noctua's Role "
+               "in namespace %s (deploy/kubernetes/rbac.yaml): %s",
+               is_object ? "apps" : "autoscaling", resource, is_object ? "get" : "list",
+               location->namespace, user);
 }
 
 static void explain_status(const struct http_response *response,
@@ -56,23 +56,23 @@ static void explain_status(const struct http_response *response,
     bool is_conflict = status == 409 || (status == 422 && !is_invalid);
     ret->retry_later = status == 429 || status == 503 || is_conflict;
     if (status == 401) {
-        (void)error_set(error, ERROR_DENIED,
-                        "%s doesn't know Noctua (401): on EKS add an access entry for its role, "
-                        "elsewhere renew what the kubeconfig logs in with",
-                        cluster);
+        error_fill(error, ERROR_DENIED,
+                   "%s doesn't know Noctua (401): on EKS add an access entry for its role, "
+                   "elsewhere renew what the kubeconfig logs in with",
+                   cluster);
     } else if (status == 403) {
         explain_forbidden(location, resource, words, ret);
     } else if (status == 404 && !text_equal(words, NO_REASON)) {
-        (void)error_set(error, ERROR_NOT_FOUND, "not found (404): %.120s (namespace %s of %s)",
-                        words, location->namespace, cluster);
+        error_fill(error, ERROR_NOT_FOUND, "not found (404): %.120s (namespace %s of %s)", words,
+                   location->namespace, cluster);
     } else if (is_conflict) {
-        (void)error_set(error, ERROR_CONFLICT,
-                        "somebody changed it at the same time, so nothing was written");
+        error_fill(error, ERROR_CONFLICT,
+                   "somebody changed it at the same time, so nothing was written");
     } else if (status >= 500 || status == 429 || status == 404) {
-        (void)error_set(error, ERROR_UNAVAILABLE, "%s answers %ld: %s", cluster, status, words);
+        error_fill(error, ERROR_UNAVAILABLE, "%s answers %ld: %s", cluster, status, words);
     } else {
         ret->for_good = true;
-        (void)error_set(error, ERROR_REFUSED, "refused (%ld): %s", status, words);
+        error_fill(error, ERROR_REFUSED, "refused (%ld): %s", status, words);
     }
 }
 
@@ -91,7 +91,7 @@ bool kubernetes_is_refused(const struct http_response *response,
          * settings are invalid, and the error is left as it is. */
         if (location->region[0] != '\0') {
             ret->error = driver_error_as_retryable(&response->error);
-            (void)error_prefix(&ret->error, "%s", cluster);
+            error_add_prefix(&ret->error, "%s", cluster);
         }
         return true;
     }

@@ -255,7 +255,7 @@ static void on_reply(void *context, const struct aws_reply *reply) {
                                               reading->current_check, &error);
     }
     if (error.code != ERROR_OK) {
-        (void)error_prefix(&error, "Route 53's health checks");
+        error_add_prefix(&error, "Route 53's health checks");
         finish_checks_read(reading, &error);
         return;
     }

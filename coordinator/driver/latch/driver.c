@@ -129,7 +129,7 @@ static struct error describe_failure(const struct operation *op, const struct aw
          * the caller retry. */
         error.code = ERROR_UNAVAILABLE;
     }
-    (void)error_prefix(&error, "S3, bucket %s", op->target.bucket.id);
+    error_add_prefix(&error, "S3, bucket %s", op->target.bucket.id);
     (void)text_clean(error.message);
     return error;
 }

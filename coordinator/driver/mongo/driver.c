@@ -93,7 +93,7 @@ void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
 
 void mongo_op_answer_unavailable(struct mongo_op *op, const char *message) {
     struct error error;
-    (void)error_set(&error, ERROR_UNAVAILABLE, "%s", message);
+    error_fill(&error, ERROR_UNAVAILABLE, "%s", message);
     mongo_op_answer_error(op, &error);
 }
 
@@ -350,7 +350,7 @@ static void send_config(struct mongo_op *op, const struct blob *state, const cha
     op->version = forces ? op->target.forced_version : version_to_send(op, state);
     if (mongo_config_join(state, fence, op->version, &config, &error) != ERROR_OK) {
         bson_destroy(&config);
-        (void)error_set(&error, ERROR_NO_MEMORY, "the config can't be written");
+        error_fill(&error, ERROR_NO_MEMORY, "the config can't be written");
         mongo_op_answer_error(op, &error);
         return;
     }

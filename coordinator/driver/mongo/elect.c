@@ -364,11 +364,11 @@ void mongo_op_promote(struct mongo_op *op) {
     if (verdict.kind == MONGO_CASE_THERE) {
         mongo_op_on_promoted(op);
     } else if (verdict.kind != MONGO_CASE_HANDOVER && verdict.kind != MONGO_CASE_ELECTION) {
-        (void)error_set(&error, ERROR_UNAVAILABLE,
-                        verdict.kind == MONGO_CASE_FORCED
-                            ? "%u of %u voters answer: without a majority nobody can be elected"
-                            : "no member of the region could be promoted (%u of %u voters answer)",
-                        verdict.voters_alive, verdict.voters);
+        error_fill(&error, ERROR_UNAVAILABLE,
+                   verdict.kind == MONGO_CASE_FORCED
+                       ? "%u of %u voters answer: without a majority nobody can be elected"
+                       : "no member of the region could be promoted (%u of %u voters answer)",
+                   verdict.voters_alive, verdict.voters);
         mongo_op_answer_error(op, &error);
     } else if (!mongo_op_ends_too_late(op)) {
         promote_member(op, &view, choose_candidate(op, &view, &verdict));

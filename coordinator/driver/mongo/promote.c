@@ -55,7 +55,7 @@ static void on_find_write_reply(void *context, const struct mongo_reply *reply) 
     }
     if (reply->result != MONGO_RESULT_OK) {
         struct error error;
-        (void)error_set(&error, ERROR_UNAVAILABLE, "%.120s: %.100s", op->host, reply->detail);
+        error_fill(&error, ERROR_UNAVAILABLE, "%.120s: %.100s", op->host, reply->detail);
         mongo_op_answer_error(op, &error);
         return;
     }
@@ -98,10 +98,10 @@ static bool is_old_side(const struct mongo_op *op, struct error *error) {
         !fence_is_of_old_side(&fence, op->target.forced_epoch)) {
         return false;
     }
-    (void)error_set(error, ERROR_CONFLICT,
-                    "the members that answer have a config older than the forced one: the old side "
-                    "is up. Keep it cut off, or cancel this and adopt it (%.100s)",
-                    reading.fence);
+    error_fill(error, ERROR_CONFLICT,
+               "the members that answer have a config older than the forced one: the old side "
+               "is up. Keep it cut off, or cancel this and adopt it (%.100s)",
+               reading.fence);
     return true;
 }
 

@@ -111,10 +111,10 @@ static void explain_unknown(const struct mongo_scan *scan, struct error *error) 
         }
     }
     if (stranger != NULL) {
-        (void)error_set(error, ERROR_INVALID, "%.120s %s", host, mongo_non_member_text(stranger));
+        error_fill(error, ERROR_INVALID, "%.120s %s", host, mongo_non_member_text(stranger));
     } else {
-        (void)error_set(error, ERROR_UNAVAILABLE, "no member tells the set's config (%s)",
-                        scan->trouble[0] == '\0' ? "not of this set" : scan->trouble);
+        error_fill(error, ERROR_UNAVAILABLE, "no member tells the set's config (%s)",
+                   scan->trouble[0] == '\0' ? "not of this set" : scan->trouble);
     }
 }
 
@@ -141,8 +141,8 @@ static const bson_t *find_config(const struct mongo_scan *scan, struct holders *
         *ret_most = same.have > ret_most->have ? same : *ret_most;
     }
     if (found == NULL) {
-        (void)error_set(error, ERROR_UNAVAILABLE, "no voter tells config %llu (%.100s)",
-                        (unsigned long long)newest->version, scan->trouble);
+        error_fill(error, ERROR_UNAVAILABLE, "no voter tells config %llu (%.100s)",
+                   (unsigned long long)newest->version, scan->trouble);
     }
     return found;
 }
@@ -154,24 +154,24 @@ const bson_t *scan_config(const struct mongo_scan *scan, struct error *error) {
     const bson_t *found = find_config(scan, &most, &voters, error);
     bool has_majority = most.have >= mongo_vote_majority(voters);
     if (found != NULL && !has_majority && most.others > 0) {
-        (void)error_set(error, ERROR_UNAVAILABLE,
-                        "members have two configs of version %llu, and no majority has either: at "
-                        "the primary that is to stay, rs.reconfig(rs.conf()) makes one newer",
-                        (unsigned long long)newest->version);
+        error_fill(error, ERROR_UNAVAILABLE,
+                   "members have two configs of version %llu, and no majority has either: at "
+                   "the primary that is to stay, rs.reconfig(rs.conf()) makes one newer",
+                   (unsigned long long)newest->version);
         return NULL;
     }
     if (found != NULL && !has_majority) {
-        (void)error_set(error, ERROR_UNAVAILABLE,
-                        "config %llu was read from %u of %u voters: a majority is needed (%.100s)",
-                        (unsigned long long)newest->version, most.have, voters,
-                        scan->trouble[0] == '\0' ? "not all have it yet" : scan->trouble);
+        error_fill(error, ERROR_UNAVAILABLE,
+                   "config %llu was read from %u of %u voters: a majority is needed (%.100s)",
+                   (unsigned long long)newest->version, most.have, voters,
+                   scan->trouble[0] == '\0' ? "not all have it yet" : scan->trouble);
         return NULL;
     }
     if (found != NULL && most.safe < mongo_vote_majority(voters)) {
-        (void)error_set(error, ERROR_UNAVAILABLE,
-                        "config %llu of term %llu can still be lost: members know of a newer term, "
-                        "whose primary hasn't taken it over",
-                        (unsigned long long)newest->version, (unsigned long long)newest->term);
+        error_fill(error, ERROR_UNAVAILABLE,
+                   "config %llu of term %llu can still be lost: members know of a newer term, "
+                   "whose primary hasn't taken it over",
+                   (unsigned long long)newest->version, (unsigned long long)newest->term);
         return NULL;
     }
     return found;

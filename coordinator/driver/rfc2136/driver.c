@@ -89,7 +89,7 @@ static void end_call(struct call *call, const struct error *error) {
     call->is_over = true;
     call->end = *error;
     if (error->code != ERROR_OK) {
-        error_prefix(&call->end, "name server %.80s", call->target.spec.server);
+        error_add_prefix(&call->end, "name server %.80s", call->target.spec.server);
         (void)text_clean(call->end.message);
     }
     schedule_soon(call->owner);
@@ -104,7 +104,7 @@ static void fail_call(struct call *call, const struct error *error) {
 
 static void end_late_call(struct call *call) {
     struct error error;
-    error_set(
+    error_fill(
         &error, ERROR_TIMEOUT, "%s",
         call->has_waited
             ? "it is silent or slow: the time ran out while earlier requests waited for its replies"
@@ -219,8 +219,8 @@ static void take_reply(struct call *call) {
     call->outcome = rfc2136_judge(&call->batch, &call->batch.messages[0], &call->key,
                                   call->target.spec.id, &error);
     if (call->kind == CALL_TEST && call->outcome == RFC2136_DONE) {
-        error_set(&error, ERROR_UNAVAILABLE,
-                  "it ignores the prerequisites of updates, so the fence can't protect the zone");
+        error_fill(&error, ERROR_UNAVAILABLE,
+                   "it ignores the prerequisites of updates, so the fence can't protect the zone");
     }
     end_call(call, &error);
 }
@@ -389,7 +389,7 @@ static struct call *add_call(struct driver *base, enum call_kind kind,
     }
     *at = call;
     if (++driver->call_count > CALL_MAX) {
-        error_set(&error, ERROR_UNAVAILABLE, "more than %d calls at once", CALL_MAX);
+        error_fill(&error, ERROR_UNAVAILABLE, "more than %d calls at once", CALL_MAX);
         end_call(call, &error);
     } else if (call->zone == NULL) {
         end_call(call, &error);

@@ -180,8 +180,8 @@ static void blame_lookalike(const char *text, struct error *error) {
             enum lookalike kind;
             const char *what = text_lookalike(word.text + i, word.length - i, &kind);
             if (what != NULL) {
-                (void)error_set(error, ERROR_INVALID, "line %u has %s: %s", line_of(text, word),
-                                what, text_lookalike_cure(kind));
+                error_fill(error, ERROR_INVALID, "line %u has %s: %s", line_of(text, word), what,
+                           text_lookalike_cure(kind));
                 return;
             }
         }

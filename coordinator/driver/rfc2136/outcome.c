@@ -42,11 +42,11 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
                                           struct error *error) {
     const struct rfc2136_reply *probe = probe_reply(batch, RFC2136_PROBE_ANY_CLOCK);
     if (reply->signature_error == BADTIME && reply->clock_ahead_s != 0) {
-        error_set(error, ERROR_NO_CREDENTIALS,
-                  "its clock is %" PRId64 " s %s this node's, and signatures allow %d s: set the "
-                  "clock that is wrong",
-                  imaxabs(reply->clock_ahead_s), reply->clock_ahead_s > 0 ? "ahead of" : "behind",
-                  RFC2136_FUDGE_S);
+        error_fill(error, ERROR_NO_CREDENTIALS,
+                   "its clock is %" PRId64 " s %s this node's, and signatures allow %d s: set the "
+                   "clock that is wrong",
+                   imaxabs(reply->clock_ahead_s), reply->clock_ahead_s > 0 ? "ahead of" : "behind",
+                   RFC2136_FUDGE_S);
         return RFC2136_BAD_CLOCK;
     }
     /* Find out whether the server refused the request because a clock is wrong. Unlike other
@@ -56,26 +56,27 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
     const struct rfc2136_reply *strict = probe_reply(batch, RFC2136_PROBE_QUERY);
     bool is_rejected = rfc2136_is_refusal(strict) && !strict->is_signed;
     if (reply->signature_error == BADTIME || (is_rejected && probe->is_signed)) {
-        error_set(error, ERROR_NO_CREDENTIALS,
-                  "its clock differs from this node's by more than the %d s that signatures allow: "
-                  "set the clock that is wrong",
-                  RFC2136_FUDGE_S);
+        error_fill(
+            error, ERROR_NO_CREDENTIALS,
+            "its clock differs from this node's by more than the %d s that signatures allow: "
+            "set the clock that is wrong",
+            RFC2136_FUDGE_S);
         return RFC2136_BAD_CLOCK;
     }
     if (reply->signature_error == BADSIG) {
-        error_set(error, ERROR_NO_CREDENTIALS, "it has another secret for the key %.64s (BADSIG)",
-                  key->name);
+        error_fill(error, ERROR_NO_CREDENTIALS, "it has another secret for the key %.64s (BADSIG)",
+                   key->name);
         return RFC2136_BAD_KEY;
     }
     if (reply->signature_error == BADKEY && !probe->is_signed) {
-        error_set(error, ERROR_NO_CREDENTIALS,
-                  "it knows no %s key named %.64s for zone %s (BADKEY). Knot knows a key only for "
-                  "the zones whose ACL names it",
-                  key->algorithm, key->name, zone);
+        error_fill(error, ERROR_NO_CREDENTIALS,
+                   "it knows no %s key named %.64s for zone %s (BADKEY). Knot knows a key only for "
+                   "the zones whose ACL names it",
+                   key->algorithm, key->name, zone);
         return RFC2136_BAD_KEY;
     }
     if (probe->code == LDNS_RCODE_NOTAUTH && !probe->is_signed) {
-        error_set(
+        error_fill(
             error, ERROR_NO_CREDENTIALS,
             "it rejects the key %.64s, and doesn't say why: compare its secret, algorithm and "
             "name with the server's",
@@ -87,15 +88,15 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
         bool is_certain = reply->signature_error == BADKEY ||
                           (harmless->is_signed && harmless->code == LDNS_RCODE_NOERROR);
         if (is_certain) {
-            error_set(error, ERROR_NO_CREDENTIALS,
-                      "it refuses the update: the key %.64s lacks the right to change these "
-                      "records of zone %s",
-                      key->name, zone);
+            error_fill(error, ERROR_NO_CREDENTIALS,
+                       "it refuses the update: the key %.64s lacks the right to change these "
+                       "records of zone %s",
+                       key->name, zone);
         } else {
-            error_set(error, ERROR_NO_CREDENTIALS,
-                      "it refuses an update, and doesn't say why: see its log. It must be the "
-                      "primary of zone %s, and allow updates with the key %.64s from this node",
-                      zone, key->name);
+            error_fill(error, ERROR_NO_CREDENTIALS,
+                       "it refuses an update, and doesn't say why: see its log. It must be the "
+                       "primary of zone %s, and allow updates with the key %.64s from this node",
+                       zone, key->name);
         }
         return RFC2136_NO_RIGHT;
     }
@@ -103,10 +104,11 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
      * Only an update tells the two cases apart, because an update gets NOTAUTH if the zone is
      * missing. */
     if (is_update || harmless->code == LDNS_RCODE_NOTAUTH) {
-        error_set(error, ERROR_UNAVAILABLE, "it has no zone %s (%s)", zone, code_name(reply->code));
+        error_fill(error, ERROR_UNAVAILABLE, "it has no zone %s (%s)", zone,
+                   code_name(reply->code));
     } else {
-        error_set(error, ERROR_UNAVAILABLE, "it refuses this node's queries for zone %s (%s)", zone,
-                  code_name(reply->code));
+        error_fill(error, ERROR_UNAVAILABLE, "it refuses this node's queries for zone %s (%s)",
+                   zone, code_name(reply->code));
     }
     return RFC2136_NO_ZONE;
 }
@@ -123,29 +125,29 @@ static enum rfc2136_outcome judge_signed(const struct rfc2136_message *message, 
         char name[ZONE_NAME_SIZE];
         rfc2136_name_write(ldns_rr_owner(ldns_rr_list_rr(ldns_pkt_question(message->request), 0)),
                            false, name);
-        error_set(error, ERROR_UNAVAILABLE,
-                  "it has no authority for %.100s: name the zone that holds this record, and "
-                  "that zone's primary server",
-                  name);
+        error_fill(error, ERROR_UNAVAILABLE,
+                   "it has no authority for %.100s: name the zone that holds this record, and "
+                   "that zone's primary server",
+                   name);
         return RFC2136_NO_ZONE;
     }
     if (is_update &&
         (code == LDNS_RCODE_NXRRSET || code == LDNS_RCODE_YXRRSET || code == LDNS_RCODE_NXDOMAIN)) {
-        error_set(error, ERROR_UNAVAILABLE,
-                  "the fence or a record is no longer as it was read (%s)", code_name(code));
+        error_fill(error, ERROR_UNAVAILABLE,
+                   "the fence or a record is no longer as it was read (%s)", code_name(code));
         return RFC2136_MISMATCH;
     }
     if (code == LDNS_RCODE_NOTZONE) {
-        error_set(error, ERROR_UNAVAILABLE, "the fence or a record is outside zone %s (NOTZONE)",
-                  zone);
+        error_fill(error, ERROR_UNAVAILABLE, "the fence or a record is outside zone %s (NOTZONE)",
+                   zone);
         return RFC2136_MALFORMED;
     }
     if (code == LDNS_RCODE_FORMERR) {
-        error_set(error, ERROR_UNAVAILABLE, "it calls the request malformed (FORMERR)");
+        error_fill(error, ERROR_UNAVAILABLE, "it calls the request malformed (FORMERR)");
         return RFC2136_MALFORMED;
     }
-    error_set(error, ERROR_UNAVAILABLE, "it answers %s for zone %s: see the server's log",
-              code_name(code), zone);
+    error_fill(error, ERROR_UNAVAILABLE, "it answers %s for zone %s: see the server's log",
+               code_name(code), zone);
     return RFC2136_UNCLEAR;
 }
 
@@ -162,8 +164,8 @@ enum rfc2136_outcome rfc2136_judge(const struct rfc2136_batch *batch,
     if (reply->is_signed && reply->signature_error == 0) {
         return judge_signed(message, is_update, zone, error);
     }
-    error_set(error, ERROR_UNAVAILABLE,
-              "it answers %s for zone %s, but without a valid signature of the key %.64s",
-              code_name(reply->code), zone, key->name);
+    error_fill(error, ERROR_UNAVAILABLE,
+               "it answers %s for zone %s, but without a valid signature of the key %.64s",
+               code_name(reply->code), zone, key->name);
     return RFC2136_UNCLEAR;
 }

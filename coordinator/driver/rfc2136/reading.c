@@ -288,11 +288,11 @@ static void note_missing(struct rfc2136_reader *reader, const struct rfc2136_bat
     bool has_other = next_record(reply, wanted->name,
                                  is_cname ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_CNAME, &at) != NULL;
     struct error problem;
-    error_set(&problem, ERROR_NOT_FOUND, "record %.120s %s is not in zone %s%s", key->name,
-              key->type, reader->target->spec.id,
-              !has_other ? ": create it there"
-              : is_cname ? ", where there is an A record: write `values`"
-                         : ", where there is a CNAME: write `cname`");
+    error_fill(&problem, ERROR_NOT_FOUND, "record %.120s %s is not in zone %s%s", key->name,
+               key->type, reader->target->spec.id,
+               !has_other ? ": create it there"
+               : is_cname ? ", where there is an A record: write `values`"
+                          : ", where there is a CNAME: write `cname`");
     note_obstacle(reader, &problem);
 }
 

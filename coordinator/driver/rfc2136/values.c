@@ -35,7 +35,7 @@ ldns_rdf *rfc2136_name_parse(const char *text, struct error *error) {
         }
     }
     if (!fits || size_bytes > LDNS_MAX_DOMAINLEN) {
-        error_set(error, ERROR_INVALID, "'%.100s' is too long for a DNS name", text);
+        error_fill(error, ERROR_INVALID, "'%.100s' is too long for a DNS name", text);
         return NULL;
     }
     return make_field(LDNS_RDF_TYPE_DNAME, wire, size_bytes);

@@ -115,9 +115,9 @@ static bool ends_early(struct route53_call *call) {
         return true;
     }
     if (call->owner->closing) {
-        error_set(&call->end, ERROR_CANCELLED, "cancelled");
+        error_fill(&call->end, ERROR_CANCELLED, "cancelled");
     } else if (route53_now_ms(call->owner) >= call->deadline_ms) {
-        error_set(&call->end, ERROR_TIMEOUT, "the deadline passed before its turn");
+        error_fill(&call->end, ERROR_TIMEOUT, "the deadline passed before its turn");
     }
     return call->end.code != ERROR_OK;
 }
@@ -239,10 +239,10 @@ static struct route53_call *add_call(struct route53 *route53, enum route53_call_
     *at = call;
     route53->call_count++;
     if (route53->call_count > CALL_MAX) {
-        error_set(&call->end, ERROR_UNAVAILABLE, "more than %d calls at once", CALL_MAX);
+        error_fill(&call->end, ERROR_UNAVAILABLE, "more than %d calls at once", CALL_MAX);
     } else if (!aws_is_id(route53_zone_id(target), ZONE_ID_MAX)) {
-        error_set(&call->end, ERROR_INVALID, "'%s' is not the id of a hosted zone",
-                  target->spec.id);
+        error_fill(&call->end, ERROR_INVALID, "'%s' is not the id of a hosted zone",
+                   target->spec.id);
     }
     schedule_soon(route53);
     return call;
@@ -262,10 +262,10 @@ static void route53_read(struct driver *driver, const struct driver_target *targ
     if (call->end.code == ERROR_OK && change_id[0] != '\0' &&
         (!aws_is_id(change_id, DRIVER_CHANGE_ID_MAX - 1) ||
          !TEXT_COPY(call->change_id, change_id))) {
-        error_set(&call->end, ERROR_INVALID, "'%.64s' is not the id of a change", change_id);
+        error_fill(&call->end, ERROR_INVALID, "'%.64s' is not the id of a change", change_id);
     }
     if (call->end.code == ERROR_OK) {
-        route53_reader_create(&call->target, &call->reader, &call->end);
+        call->end.code = route53_reader_create(&call->target, &call->reader, &call->end);
     }
 }
 
@@ -277,7 +277,7 @@ static void route53_send(struct driver *driver, const struct driver_target *targ
     call->on_sent = on_sent;
     call->deadline_ms = change->deadline_boottime_ms;
     if (call->end.code == ERROR_OK) {
-        route53_write_change(&target->zone, change, &call->body, &call->end);
+        call->end.code = route53_write_change(&target->zone, change, &call->body, &call->end);
     }
 }
 

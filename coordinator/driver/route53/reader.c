@@ -227,9 +227,8 @@ static enum error_code store_fence_set(struct route53_reader *reader,
     struct zone_records *fences = reader->fences;
     bool read = false;
     if (fences->count == DRIVER_RECORD_MAX) {
-        (void)error_set(&reader->refused, ERROR_LIMIT,
-                        "more than %d record sets stand in the place of the fence",
-                        DRIVER_RECORD_MAX);
+        error_fill(&reader->refused, ERROR_LIMIT,
+                   "more than %d record sets stand in the place of the fence", DRIVER_RECORD_MAX);
         return ERROR_OK;
     }
     enum error_code code = read_set(reader, page, set, &fences->items[fences->count], &read, error);
@@ -320,10 +319,10 @@ static enum error_code store_set(struct route53_reader *reader,
         }
         bool of_type = strcmp(wanted->key->type, type) == 0;
         if (of_type && routing->in_spec == RECORD_ROUTING_COUNT) {
-            (void)error_set(&reader->refused, ERROR_UNSUPPORTED,
-                            "record %.120s %.8s is %s record, which is not supported: make it a "
-                            "simple, weighted or failover one",
-                            reader->names[name].text, type, routing->kind);
+            error_fill(&reader->refused, ERROR_UNSUPPORTED,
+                       "record %.120s %.8s is %s record, which is not supported: make it a "
+                       "simple, weighted or failover one",
+                       reader->names[name].text, type, routing->kind);
             return ERROR_OK;
         }
         if (of_type && wanted->key->set_identifier[0] == '\0' &&
@@ -492,7 +491,7 @@ static void mark_done(struct route53_reader *reader, const struct route53_listin
 static void describe_missing(struct route53_reader *reader, const struct wanted_record *wanted) {
     const char *identifier = wanted->key->set_identifier;
     bool is_other = wanted->instead[0] != '\0';
-    (void)error_set(
+    error_fill(
         &reader->refused, ERROR_NOT_FOUND, "record %.120s %s%s%.40s is not in zone %.40s%s%s: %s",
         reader->names[wanted->name].text, wanted->key->type, identifier[0] == '\0' ? "" : " ",
         identifier, reader->target->spec.id, is_other ? ", where there is " : "", wanted->instead,

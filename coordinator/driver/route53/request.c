@@ -29,9 +29,9 @@ static struct error describe_refusal(const struct route53_call *call,
     if (reply->http->has_date) {
         uint64_t ours = clock_wall_ms(call->owner->options.clock);
         uint64_t theirs = reply->http->date_wall_ms;
-        error_set(&error, error.code, "this machine's clock is %llu s %s Route 53's: set it (%s)",
-                  (unsigned long long)(ours > theirs ? ours - theirs : theirs - ours) / 1000,
-                  ours > theirs ? "ahead of" : "behind", reply->error.message);
+        error_fill(&error, error.code, "this machine's clock is %llu s %s Route 53's: set it (%s)",
+                   (unsigned long long)(ours > theirs ? ours - theirs : theirs - ours) / 1000,
+                   ours > theirs ? "ahead of" : "behind", reply->error.message);
         (void)text_clean(error.message);
     }
     return error;
@@ -82,7 +82,7 @@ static void on_sent_reply(void *context, const struct aws_reply *reply) {
 }
 
 static void end_read_with_error(struct route53_call *call, struct error error) {
-    error_prefix(&error, "Route 53");
+    error_add_prefix(&error, "Route 53");
     route53_call_end(call, &error);
 }
 
@@ -151,8 +151,8 @@ static void on_get_reply(void *context, const struct aws_reply *reply) {
     }
     if (!buffer_append(&call->body, reply->http->body, reply->http->body_size_bytes) ||
         call->body.data == NULL) {
-        error_set(&error, ERROR_UNAVAILABLE, "Route 53: a reply that is %s",
-                  reply->http->body_size_bytes == 0 ? "empty" : "too long");
+        error_fill(&error, ERROR_UNAVAILABLE, "Route 53: a reply that is %s",
+                   reply->http->body_size_bytes == 0 ? "empty" : "too long");
     }
     route53_call_end(call, &error);
 }

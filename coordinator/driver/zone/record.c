@@ -243,8 +243,8 @@ enum error_code zone_record_read(const struct xml_document *document, const stru
         *ret_record = record;
     } else {
         if (record.name[0] != '\0') {
-            error_prefix(error, "record %.100s %s %.50s", record.name, record.type,
-                         record.set_identifier);
+            error_add_prefix(error, "record %.100s %s %.50s", record.name, record.type,
+                             record.set_identifier);
         }
         zone_record_finish(&record);
     }

@@ -581,17 +581,17 @@ static bool is_settled(struct sim *sim, const struct state *state, uint32_t s, s
     const struct service *service = &state->services[s];
     const char *left = unfinished(service);
     if (left != NULL) {
-        (void)error_set(why, ERROR_UNAVAILABLE, "liveness (16, 22): %s %s, epoch %llu",
-                        service->name, left, (unsigned long long)service->epoch);
+        error_fill(why, ERROR_UNAVAILABLE, "liveness (16, 22): %s %s, epoch %llu", service->name,
+                   left, (unsigned long long)service->epoch);
         return false;
     }
     bool is_in_doubt = service->writable != 0 && !database_is_watched(sim);
     if (sim->stores[s].exists &&
         (sim->stores[s].writable != UINT32_C(1) << service->active || is_in_doubt)) {
-        (void)error_set(why, ERROR_UNAVAILABLE,
-                        "the store follows (41): people have done what the pages say, and the "
-                        "store of %s is still wrong, or still in doubt",
-                        service->name);
+        error_fill(why, ERROR_UNAVAILABLE,
+                   "the store follows (41): people have done what the pages say, and the "
+                   "store of %s is still wrong, or still in doubt",
+                   service->name);
         return false;
     }
     const char *wanted = world_addresses[service->active];
@@ -599,10 +599,9 @@ static bool is_settled(struct sim *sim, const struct state *state, uint32_t s, s
         char address[64];
         target_address(sim->target, z, service->name, address);
         if (!text_equal(address, wanted)) {
-            (void)error_set(why, ERROR_UNAVAILABLE,
-                            "the record follows: %s is active in %s, and its record in %s says %s",
-                            service->name, world_regions[service->active], target_domains[z],
-                            address);
+            error_fill(why, ERROR_UNAVAILABLE,
+                       "the record follows: %s is active in %s, and its record in %s says %s",
+                       service->name, world_regions[service->active], target_domains[z], address);
             return false;
         }
     }
@@ -612,7 +611,7 @@ static bool is_settled(struct sim *sim, const struct state *state, uint32_t s, s
 bool judge_is_over(struct sim *sim, struct error *why) {
     const struct sim_node *leader = people_leader(sim);
     if (leader == NULL) {
-        (void)error_set(why, ERROR_UNAVAILABLE, "liveness (22): nobody leads");
+        error_fill(why, ERROR_UNAVAILABLE, "liveness (22): nobody leads");
         return false;
     }
     const struct state *state = node_state(leader);
@@ -623,7 +622,7 @@ bool judge_is_over(struct sim *sim, struct error *why) {
             continue;
         }
         if (other == NULL || other->applied_index + 50 < state->applied_index) {
-            (void)error_set(why, ERROR_UNAVAILABLE, "liveness (22): n%u is not caught up", i + 1);
+            error_fill(why, ERROR_UNAVAILABLE, "liveness (22): n%u is not caught up", i + 1);
             return false;
         }
     }

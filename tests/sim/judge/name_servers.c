@@ -58,7 +58,7 @@ static void on_reply_due(void *context) {
         query.on_reply(query.context, NULL, &values);
         return;
     }
-    (void)error_set(&error, query.is_lost ? ERROR_TIMEOUT : ERROR_NOT_FOUND, "no answer");
+    error_fill(&error, query.is_lost ? ERROR_TIMEOUT : ERROR_NOT_FOUND, "no answer");
     query.on_reply(query.context, &error, NULL);
 }
 

@@ -186,7 +186,7 @@ static void on_answer(void *context) {
         reply.sent = true;
         reply.status = 202;
     } else {
-        (void)error_set(&reply.error, ERROR_TIMEOUT, "no connection");
+        error_fill(&reply.error, ERROR_TIMEOUT, "no connection");
     }
     answer.function(answer.context, &reply);
 }

@@ -376,10 +376,10 @@ bool judge_runs_are_over(const struct sim *sim, const struct state *state, struc
     for (uint32_t i = 0; i < state->run_count; i++) {
         const struct run *run = &state->runs[i];
         if (run_is_open(run) && !run_waits_for_person(run) && !is_in_time(sim, run)) {
-            (void)error_set(why, ERROR_UNAVAILABLE,
-                            "a run ends or asks (28): %s %llu is still at step %u, %s",
-                            run->runbook, (unsigned long long)run->number, run->step + 1,
-                            run_step_phase_text(run->steps[run->step].phase));
+            error_fill(why, ERROR_UNAVAILABLE,
+                       "a run ends or asks (28): %s %llu is still at step %u, %s", run->runbook,
+                       (unsigned long long)run->number, run->step + 1,
+                       run_step_phase_text(run->steps[run->step].phase));
             return false;
         }
     }

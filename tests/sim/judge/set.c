@@ -311,8 +311,8 @@ void judge_set_switch(struct sim *sim, const struct state *state, uint32_t s) {
 bool judge_set_is_well(struct sim *sim, const struct service *service, struct error *why) {
     const char *missing = set_missing(sim->set);
     if (missing != NULL) {
-        (void)error_set(why, ERROR_UNAVAILABLE, "nothing is lost that was acknowledged (37): %s",
-                        missing);
+        error_fill(why, ERROR_UNAVAILABLE, "nothing is lost that was acknowledged (37): %s",
+                   missing);
         return false;
     }
     bool at_rest = service->adopted && !service->released && !service->half_moved &&
@@ -320,10 +320,10 @@ bool judge_set_is_well(struct sim *sim, const struct service *service, struct er
                    service->execution.result == RESULT_DONE;
     uint32_t region = set_primary_region(sim->set);
     if (at_rest && sim->set_steer == MONGO_STEER_CONFIG && region != service->active) {
-        (void)error_set(why, ERROR_UNAVAILABLE,
-                        "the primary follows (22): %s is active in %s, and the primary is in %s",
-                        service->name, world_regions[service->active],
-                        region < WORLD_REGION_MAX ? world_regions[region] : "no region");
+        error_fill(why, ERROR_UNAVAILABLE,
+                   "the primary follows (22): %s is active in %s, and the primary is in %s",
+                   service->name, world_regions[service->active],
+                   region < WORLD_REGION_MAX ? world_regions[region] : "no region");
         return false;
     }
     return true;

@@ -175,16 +175,16 @@ bool judge_slots_are_dealt_with(const struct sim *sim, const struct state *state
             uint64_t slot_ms = state->services[s].records[i].slot_ms;
             if (slot_ms > true_ms(sim) + DEALT_WITHIN_MS &&
                 service_is_managed(&state->services[s])) {
-                (void)error_set(why, ERROR_UNAVAILABLE,
-                                "clocks stop no schedule (29): %s waits until %llu", runbook->name,
-                                (unsigned long long)slot_ms);
+                error_fill(why, ERROR_UNAVAILABLE,
+                           "clocks stop no schedule (29): %s waits until %llu", runbook->name,
+                           (unsigned long long)slot_ms);
                 return false;
             }
             if (runbook->schedule.kind != SCHEDULE_NONE && slot_ms < due_ms &&
                 !is_open(state, s, runbook->name)) {
-                (void)error_set(why, ERROR_UNAVAILABLE,
-                                "each slot begins one run (29): nobody has begun %s of %llu",
-                                runbook->name, (unsigned long long)due_ms);
+                error_fill(why, ERROR_UNAVAILABLE,
+                           "each slot begins one run (29): nobody has begun %s of %llu",
+                           runbook->name, (unsigned long long)due_ms);
                 return false;
             }
         }

@@ -70,7 +70,7 @@ static void on_reply(void *context, const struct sim_reply *reply) {
     }
     *at = call->next;
     if (http->closing) {
-        (void)error_set(&response.error, ERROR_CANCELLED, "cancelled");
+        error_fill(&response.error, ERROR_CANCELLED, "cancelled");
     }
     call->on_response(call->context, &response);
     free(call);

@@ -233,8 +233,7 @@ static void give_back(struct wire *wire, uint64_t after_us) {
 }
 
 static void fail(struct wire *wire, enum error_code code, bool sent, uint64_t after_us) {
-    (void)error_set(&wire->reply.error, code, "%s",
-                    sent ? "no answer in time" : "nothing was sent");
+    error_fill(&wire->reply.error, code, "%s", sent ? "no answer in time" : "nothing was sent");
     wire->reply.sent = sent;
     wire->reply.body = "";
     judge_cluster_failed(wire->cluster->clusters->sim, wire->cluster->region);

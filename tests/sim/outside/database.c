@@ -295,7 +295,7 @@ bool program_query_has_ended(struct program_query *query, const char **ret_outpu
         return false;
     }
     if (query->fails) {
-        (void)error_set(error, ERROR_UNAVAILABLE, "the program ended with status 1");
+        error_fill(error, ERROR_UNAVAILABLE, "the program ended with status 1");
     } else {
         *ret_output = query->output;
     }

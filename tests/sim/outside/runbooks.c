@@ -232,7 +232,7 @@ void runbooks_send(struct sim_runbooks *runbooks, struct sim_node *node,
     if (!judge_reaches(sim, node, region_of_users(sim, service))) {
         took_us = HTTP_TIMEOUT_US;
         answer->reply = (struct sim_reply){.sent = true, .body = ""};
-        (void)error_set(&answer->reply.error, ERROR_TIMEOUT, "no answer in time");
+        error_fill(&answer->reply.error, ERROR_TIMEOUT, "no answer in time");
     } else if (sim->faults_on && chance_hits(&runbooks->chance, runbooks->per_million)) {
         bool by_status = chance_below(&runbooks->chance, 2) == 0;
         answer->reply.status = by_status ? 503 : 200;

@@ -242,7 +242,7 @@ static void give_back(struct wire *wire, uint64_t after_us) {
 }
 
 static void fail(struct wire *wire, enum error_code code, const char *words, uint64_t after_us) {
-    (void)error_set(&wire->error, code, "%s", words);
+    error_fill(&wire->error, code, "%s", words);
     give_back(wire, after_us);
 }
 

@@ -16,14 +16,14 @@ TEST(test_a_long_message_is_cut) {
     char words[2 * ERROR_MESSAGE_MAX];
     memset(words, 'x', sizeof words - 1);
     words[sizeof words - 1] = '\0';
-    (void)error_set(&error, ERROR_IO, "%s", words);
+    error_fill(&error, ERROR_IO, "%s", words);
     assert_int_equal(strlen(error.message), ERROR_MESSAGE_MAX - 1);
     assert_memory_equal(error.message, words, ERROR_MESSAGE_MAX - 1);
 }
 
 TEST(test_prefix_goes_in_front) {
     struct error error;
-    (void)error_set(&error, ERROR_NOT_FOUND, "no such file");
+    error_fill(&error, ERROR_NOT_FOUND, "no such file");
     assert_int_equal(error_prefix(&error, "line %d", 7), ERROR_NOT_FOUND);
     assert_string_equal(error.message, "line 7: no such file");
     assert_int_equal(error_prefix(&error, "spec"), ERROR_NOT_FOUND);
@@ -39,8 +39,8 @@ TEST(test_prefix_and_message_share_the_room) {
         char expected[4 * ERROR_MESSAGE_MAX];
         memset(words, 'p', length);
         words[length] = '\0';
-        (void)error_set(&error, ERROR_IO, "tail");
-        (void)error_prefix(&error, "%s", words);
+        error_fill(&error, ERROR_IO, "tail");
+        error_add_prefix(&error, "%s", words);
         (void)snprintf(expected, sizeof expected, "%s: tail", words);
         expected[ERROR_MESSAGE_MAX - 1] = '\0';
         assert_string_equal(error.message, expected);

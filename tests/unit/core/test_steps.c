@@ -292,7 +292,7 @@ TEST(test_every_row_of_executions, OPENED) {
 #define REACH(from_phase, event, action, to_phase)                                                 \
     do {                                                                                           \
         assert_int_equal(group_execution(group)->phase, from_phase);                               \
-        action;                                                                                    \
+        assert_int_equal(action, CORE_OK);                                                         \
         assert_int_equal(group_execution(group)->phase, to_phase);                                 \
         reached[from_phase][event] = true;                                                         \
     } while (0)
@@ -313,7 +313,7 @@ TEST(test_every_row_of_executions, OPENED) {
     assert_int_equal(group_tick(group), CORE_OK);
     assert_int_equal(group_move(group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     REACH(EXECUTION_DECIDED, ON_BEGIN, group_step(group, COMMAND_SWITCH, &one), EXECUTION_RUNNING);
-    REACH(EXECUTION_RUNNING, ON_ALL_ENDED, group_carry_out(group), EXECUTION_ENDED);
+    REACH(EXECUTION_RUNNING, ON_ALL_ENDED, (group_carry_out(group), CORE_OK), EXECUTION_ENDED);
     reached[EXECUTION_RUNNING][ON_WITHDRAW] = true; /* test_repair.c */
     reached[EXECUTION_DECIDED][ON_GIVE_WAY] = true; /* test_stages.c, as the next */
     reached[EXECUTION_RUNNING][ON_GIVE_WAY] = true;

@@ -435,7 +435,7 @@ TEST(nothing_leaves_after_the_deadline, begin, end) {
 }
 
 TEST(no_way_to_the_cluster_is_told, begin, end) {
-    (void)error_set(&access_double.error, ERROR_NOT_FOUND, "there is no such cluster");
+    error_fill(&access_double.error, ERROR_NOT_FOUND, "there is no such cluster");
     look();
     assert_int_equal(scene.error.code, ERROR_UNAVAILABLE); /* the workload may be there */
     assert_non_null(strstr(scene.error.message, "there is no such cluster"));

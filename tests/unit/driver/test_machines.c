@@ -62,7 +62,7 @@ static void answer(const struct world *world) {
     struct error error;
     open_query.on_reply = NULL;
     if (value == NULL || text_equal(value, SILENT)) {
-        (void)error_set(&error, value == NULL ? ERROR_NOT_FOUND : ERROR_UNAVAILABLE, "no value");
+        error_fill(&error, value == NULL ? ERROR_NOT_FOUND : ERROR_UNAVAILABLE, "no value");
         asked.on_reply(asked.context, &error, NULL);
         return;
     }

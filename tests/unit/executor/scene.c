@@ -311,7 +311,7 @@ static void answer_error(const struct played_request *request, const struct erro
 void scene_fail_read(struct scene *scene, struct played_request *request, enum error_code code,
                      const char *words) {
     struct error error;
-    (void)error_set(&error, code, "%s", words);
+    error_fill(&error, code, "%s", words);
     take_out(scene, request);
     answer_error(request, &error);
     free(request);

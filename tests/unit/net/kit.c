@@ -216,7 +216,7 @@ static enum peers_refusal check_hello(const struct peer_hello *hello, struct err
                                       void *context) {
     struct kit_node *node = context;
     if (node->refusal != PEERS_REFUSAL_NONE) {
-        error_set(reason, ERROR_REFUSED, "'%s' has boot %u", hello->node, (unsigned)hello->boot);
+        error_fill(reason, ERROR_REFUSED, "'%s' has boot %u", hello->node, (unsigned)hello->boot);
     }
     return node->refusal;
 }

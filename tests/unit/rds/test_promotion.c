@@ -58,7 +58,7 @@ static enum rds_next decide(uint64_t after_ms) {
 }
 
 static void answer(enum rds_answer what) {
-    (void)error_set(&promotion.trouble, ERROR_REFUSED, "AWS's reason");
+    error_fill(&promotion.trouble, ERROR_REFUSED, "AWS's reason");
     rds_promotion_note(&promotion, what, now_ms);
 }
 
@@ -255,7 +255,7 @@ TEST(test_no_failed_reading_ends_a_switchover_that_aws_has_accepted) {
     begin(RDS_MOVE_SWITCHOVER, &global);
     assert_sends(decide(0), RDS_SWITCH_OVER, EAST);
     answer(RDS_ACCEPTED);
-    (void)error_set(&promotion.trouble, ERROR_DENIED, "not allowed");
+    error_fill(&promotion.trouble, ERROR_DENIED, "not allowed");
     assert_int_equal(rds_promotion_decide(&promotion, NULL, NULL, now_ms + 600000).next, RDS_WAIT);
 }
 
@@ -290,7 +290,7 @@ TEST(test_the_pause_after_an_abandoned_switchover_holds_no_failover) {
         abandon();
     }
     promotion.is_writer_dead = true;
-    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    error_fill(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
     assert_sends(decide_with(NULL, 60000), RDS_FAIL_OVER, WEST);
 }
@@ -384,7 +384,7 @@ TEST(test_a_throttled_writer_is_not_down) {
     for (enum rds_move move = RDS_MOVE_SWITCHOVER; move <= RDS_MOVE_UNDO; move += 2) {
         begin(move, &global);
         promotion.is_writer_dead = true;
-        (void)error_set(&promotion.trouble, ERROR_LIMIT, "throttled");
+        error_fill(&promotion.trouble, ERROR_LIMIT, "throttled");
         assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
         assert_int_equal(decide_with(NULL, 600000), RDS_WAIT);
         assert_sends(decide(3000), RDS_SWITCH_OVER, EAST);
@@ -393,7 +393,7 @@ TEST(test_a_throttled_writer_is_not_down) {
 
 TEST(test_an_operation_restarts_the_wait_for_the_writer) {
     begin(RDS_MOVE_UNDO, &global);
-    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    error_fill(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     promotion.is_writer_dead = true;
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
     show_operation(EAST, false);
@@ -439,7 +439,7 @@ TEST(test_a_secondary_is_judged_by_its_best_instance) {
 
 TEST(test_a_silent_api_alone_lets_an_undo_lose_nothing) {
     begin(RDS_MOVE_UNDO, &global);
-    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    error_fill(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
     assert_sends(decide_with(NULL, 600000), RDS_TAKE_OVER, WEST);
 
@@ -464,7 +464,7 @@ TEST(test_an_undo_overtakes_its_own_switchover_if_the_writers_region_dies) {
     for (int i = 0; i < 3; i++) {
         assert_int_equal(decide(100000), RDS_WAIT);
     }
-    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    error_fill(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     assert_int_equal(decide_with(NULL, 3000), RDS_WAIT);
     assert_int_equal(decide_with(NULL, 60000), RDS_WAIT);
     assert_sends(decide_with(NULL, 30000), RDS_FAIL_OVER, WEST);
@@ -475,7 +475,7 @@ TEST(test_an_undo_overtakes_its_own_switchover_if_the_writers_region_dies) {
 TEST(test_only_an_undo_allows_loss_when_the_writer_stays_silent_and_is_voted_dead) {
     begin(RDS_MOVE_UNDO, &global);
     promotion.is_writer_dead = true;
-    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    error_fill(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
     assert_sends(decide(59000), RDS_SWITCH_OVER, EAST);
     assert_int_equal(decide_with(NULL, 3000), RDS_WAIT);
@@ -483,13 +483,13 @@ TEST(test_only_an_undo_allows_loss_when_the_writer_stays_silent_and_is_voted_dea
     assert_sends(decide_with(NULL, 1000), RDS_FAIL_OVER, WEST);
 
     begin(RDS_MOVE_SWITCHOVER, &global);
-    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    error_fill(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
     assert_gives_up(decide_with(NULL, 30000), "no answer");
 
     begin(RDS_MOVE_SWITCHOVER, &global);
     promotion.leads_to_users = promotion.is_writer_dead = true;
-    (void)error_set(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
+    error_fill(&promotion.trouble, ERROR_UNAVAILABLE, "no answer");
     assert_int_equal(decide_with(NULL, 0), RDS_WAIT);
     assert_int_equal(decide_with(NULL, 600000), RDS_WAIT);
 }

@@ -148,7 +148,7 @@ static struct spec *spec_of_services(uint32_t count, bool share_zone) {
 }
 
 static void fail_with(enum error_code code, const char *words) {
-    (void)error_set(&node.failure, code, "%s", words);
+    error_fill(&node.failure, code, "%s", words);
 }
 
 static void on_passed(void *context, const struct error *error,

@@ -193,7 +193,7 @@ static enum error_code behaviour_create(struct cluster *cluster, const struct be
     cluster_kind_complete(name->kind, json);
     if (!cluster_kind_check(name->kind, json, &refusal)) {
         json_decref(json);
-        (void)error_set(error, ERROR_INVALID, "%.200s", refusal.message);
+        error_fill(error, ERROR_INVALID, "%.200s", refusal.message);
         json_decref(cluster_refusal_dump(&refusal));
         return ERROR_INVALID;
     }

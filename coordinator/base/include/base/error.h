@@ -30,7 +30,8 @@
     X(NO_CREDENTIALS, "this node has no credentials", true)                                        \
     X(SUPERSEDED, "replaced by another group", false)
 
-enum error_code {
+/* This enum has no fixed type, because GCC 16 warns about an attribute on an enum that has one. */
+enum [[nodiscard]] error_code {
 #define X(code, text, retryable) ERROR_##code,
     ERROR_TABLE(X)
 #undef X
@@ -52,6 +53,11 @@ enum error_code error_set(struct error *error, enum error_code code, const char 
 /* Puts "<words>: " in front of the message, for context on the way up. Returns error->code. */
 enum error_code error_prefix(struct error *error, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+
+/* The same two for a caller that doesn't pass the code on. They have no result, so that a `return`
+ * that was forgotten in front of error_set or error_prefix doesn't compile. */
+#define error_fill(...) ((void)error_set(__VA_ARGS__))
+#define error_add_prefix(...) ((void)error_prefix(__VA_ARGS__))
 
 const char *error_text(enum error_code code);
 bool error_retryable(enum error_code code);

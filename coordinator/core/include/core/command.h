@@ -442,7 +442,7 @@ struct command {
     X(INVARIANT, "it would break an invariant")                                                    \
     X(NO_RUN, "no such runbook, or run of one")
 
-enum core_error {
+enum [[nodiscard]] core_error {
 #define X(name, text) CORE_##name,
     CORE_ERROR_TABLE(X)
 #undef X

@@ -4,7 +4,9 @@
 #ifndef CORE_MONGO_LOGIN_H
 #define CORE_MONGO_LOGIN_H
 
-enum mongo_login_fault {
+#include <stdint.h>
+
+enum mongo_login_fault : uint32_t {
     LOGIN_FAULT_NONE, /* no fault, or the node doesn't report the cause */
     LOGIN_FAULT_REFUSED,
     LOGIN_FAULT_NO_RIGHT,

@@ -12,6 +12,7 @@
 #include "core/command.h"
 #include "core/database.h"
 #include "core/mongo.h"
+#include "core/mongo_login.h"
 #include "core/public_url.h"
 #include "core/reach.h"
 #include "core/state.h"
@@ -24,7 +25,7 @@
 
 /* Why a node gets no usable answer from a check that asks Prometheus or CloudWatch. The node then
  * forms its opinion without that check. Nodes send these values to the leader as numbers. */
-enum source_silence {
+enum source_silence : uint8_t {
     SILENCE_NONE,
     SILENCE_NO_DATA,
     SILENCE_NO_ANSWER,
@@ -44,9 +45,9 @@ enum source_silence {
 /* Problems with the checks of one region, about which `noctuactl ready` warns. Checks are
  * identified by their index in the service. */
 struct report_checks {
-    /* For each check, why the node ignores it (enum source_silence). A node of a later version may
-     * send values that this version doesn't know. */
-    uint8_t silences[CHECK_MAX];
+    /* For each check, why the node ignores it. A node of a later version may send values that this
+     * version doesn't know. */
+    enum source_silence silences[CHECK_MAX];
     /* The next three fields describe one TLS certificate: of all certificates that these checks
      * use, the one that expires first. They are set only if it expires within
      * CHECK_CERTIFICATE_WARNING_MS. */
@@ -167,8 +168,7 @@ struct report {
     /* The causes for the first of those programs, unless they are simply missing. */
     struct report_program_fault program_faults[REPORT_PROGRAM_FAULT_MAX];
     uint32_t program_fault_count;
-    /* For each service, an enum mongo_login_fault. */
-    uint32_t login_faults[SERVICE_MAX];
+    enum mongo_login_fault login_faults[SERVICE_MAX];
     /* True if the node's disk has no room for another segment of the Raft log. */
     bool disk_is_full;
     /* True if the node was bootstrapped with other members than the group has. */

@@ -23,7 +23,7 @@ enum allowance {
     ALLOWANCE_COUNT
 };
 
-enum reason {
+enum reason : uint32_t {
 #define X(number, NAME, ...) REASON_##NAME = (number),
 #include "core/reasons.def"
 #undef X

@@ -68,6 +68,14 @@ struct opinion {
     bool is_better;
 };
 
+enum suspect_note : uint32_t {
+    NOTE_NONE,
+    NOTE_WOULD_HAVE,
+    NOTE_ASKED,
+    NOTE_BLOCKED,
+    SUSPECT_NOTE_COUNT
+};
+
 /* A suspicion of the active region, and its confirm window. */
 struct suspect {
     bool open;
@@ -83,16 +91,14 @@ struct suspect {
     bool approved;
     uint32_t approved_to;
     char approved_by[ACTOR_SIZE];
-    /* Why this suspicion hasn't led to a move (enum suspect_note), for example because gates block
-     * the move. The leader records the reason with a NOTE entry. */
-    uint32_t note;
+    /* Why this suspicion hasn't led to a move, for example because gates block the move. The leader
+     * records the reason with a NOTE entry. */
+    enum suspect_note note;
     /* A bitmask of the gates that failed, according to the last NOTE entry. */
     uint32_t noted_gates;
     /* A bitmask of the regions that RAISE entries have named in this window. */
     uint32_t raised;
 };
-
-enum suspect_note { NOTE_NONE, NOTE_WOULD_HAVE, NOTE_ASKED, NOTE_BLOCKED, SUSPECT_NOTE_COUNT };
 
 /* A step that was given up after it had sent a request. The request may still take effect until the
  * step's fence is burnt. */
@@ -437,7 +443,7 @@ struct move {
     enum execution_kind kind;
     enum execution_result result;
     enum move_ending ending;
-    uint32_t cause;     /* the rule's reason for that ending (enum reason), or 0 */
+    enum reason cause;  /* the rule's reason for that ending, or REASON_NONE */
     uint32_t cause_row; /* the row of the rule that gave `cause` (core/rule_rows.h), or 0 */
     bool would_have;
     /* True if the move's plan tested the new primary with a w:1 write instead of a majority write
