@@ -1,24 +1,9 @@
-page_files = custom_target(
+# Older versions of ccache don't know #embed, and would reuse the object after a change in page/.
+# With -Xpreprocessor, ccache compares the preprocessor's output, which includes those files.
+page_files = static_library(
+  'page_files',
   'page_files.c',
-  input: [
-    'page/index.html',
-    'page/icon.svg',
-    'page/page.css',
-    'page/concerns.js',
-    'page/details.js',
-    'page/dom.js',
-    'page/main.js',
-    'page/operation.js',
-    'page/regions.js',
-    'page/runs.js',
-    'page/services.js',
-    'page/source.js',
-    'page/timeline.js',
-    'page/words.js',
-  ],
-  output: 'page_files.c',
-  command: [find_program('embed'), '@INPUT@'],
-  capture: true,
+  c_args: ['-Xpreprocessor', '-DEMBEDS_FILES'],
 )
 
 endpoints_dep = declare_dependency(
@@ -37,7 +22,7 @@ endpoints_dep = declare_dependency(
     'view.c',
     'metrics/metrics.c',
     'metrics/watched.c',
-    page_files,
+    link_with: page_files,
     include_directories: include_directories('include'),
     dependencies: [
       base_dep,

@@ -8,6 +8,7 @@
 #include "endpoints/view.h"
 #include "base/buffer.h"
 #include "request.h"
+#include "page_files.h"
 
 /* The kinds of request. Their words are the values of the label `path` in
  * noctua_http_requests_total. */
@@ -37,15 +38,6 @@ struct http_scene {
     bool is_public;          /* asked on the public listener */
     uint64_t now_ms;         /* CLOCK_BOOTTIME */
 };
-
-/* A file of the web page. The script `embed` compiles the folder page/ into `page_files`. */
-struct page_file {
-    const char *name, *content_type;
-    const unsigned char *bytes;
-    size_t size_bytes;
-};
-
-extern const struct page_file page_files[]; /* ends with a NULL name */
 
 #define HTTP_SMALL_MAX 512
 
