@@ -66,7 +66,7 @@ void session_end(struct session *session) {
 struct answer session_ask(struct session *session, ProtobufCMessage *body, enum asking how) {
     Noctua__Request request = request_with(body);
     struct answer answer = {.message = ""};
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (session_open(session, &error) != ERROR_OK) {
         answer.status = complain_of_connection(session->options, &error);
         return answer;
@@ -273,7 +273,7 @@ static enum error_code watch(struct session *session, const char *service, uint6
 
 int ask_watch(const struct options *options) {
     struct session session = {.options = options};
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     int status;
     enum error_code code =
         watch(&session, options->arguments[0], options->epoch, 0, &status, &error);
@@ -380,7 +380,7 @@ static void tell_result_of_try(struct session *session, const char *service, uin
 
 static int wait_for_move(struct session *session, const char *service, uint64_t epoch,
                          uint64_t index) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     int ended; /* not used: the history has the move's result */
     enum error_code code =
         watch(session, service, epoch, index == 0 ? 0 : index - 1, &ended, &error);

@@ -225,7 +225,7 @@ static void append_endpoints(const struct lines *lines, bool denied, struct erro
 /* Lists each endpoint's failure, as far as the message has room. Endpoints that refused the
  * certificate come first. */
 static enum error_code tell_of_endpoints(const struct connection *c, struct error *error) {
-    *error = (struct error){is_denied_by_all(c) ? ERROR_DENIED : ERROR_UNAVAILABLE, ""};
+    *error = (struct error){.code = is_denied_by_all(c) ? ERROR_DENIED : ERROR_UNAVAILABLE};
     append_endpoints(&c->lines, true, error);
     append_endpoints(&c->lines, false, error);
     return error->code;

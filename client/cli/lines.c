@@ -155,7 +155,7 @@ static void on_resolved(const struct resolver_answer *answer, void *context) {
 
 void line_open(struct line *line) {
     struct lines *lines = line->lines;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     line_close(line);
     line->phase = LINE_OPENING;
     if (line->has_address) {

@@ -146,7 +146,7 @@ void settings_find(struct options *options, struct settings *settings) {
     const char *nodes_from = "--endpoints", *tls_from = "--tls";
     const char *group = options->group;
     bool needs_telling = options->endpoints == NULL || options->tls == NULL;
-    *settings = (struct settings){.error = {ERROR_OK, ""}};
+    *settings = (struct settings){.error = {0}};
     if (group == NULL) {
         group = nonempty_variable("NOCTUA_GROUP");
         if (group != NULL && options->tls == NULL && getenv("NOCTUA_TLS") != NULL) {

@@ -550,7 +550,7 @@ static enum error_code make_files(const struct options *options, const json_t *v
 
 int run_init(const struct options *options) {
     static struct init init;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     json_t *version = NULL;
     if (options->added_node != NULL && options->node_count == 0) {
         struct answer answer = ask_question(options, "version", NULL, ASK_ANY_NODE);

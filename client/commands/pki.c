@@ -14,7 +14,7 @@ static struct pki authority(const struct options *options) {
 
 int run_pki_init(const struct options *options) {
     struct pki pki = authority(options);
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     pki.cluster = options->arguments[0];
     if (pki_init(&pki, options->days == 0 ? PKI_DAYS_CA : options->days, &error) != ERROR_OK) {
         return complain(&error);
@@ -31,7 +31,7 @@ int run_pki_init(const struct options *options) {
 
 int run_pki_issue(const struct options *options) {
     struct pki pki = authority(options);
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     const char *kind = options->arguments[0];
     const char *name = options->arguments[1];
     const char *out = options->out == NULL ? name : options->out;
@@ -83,7 +83,7 @@ static int tell_of_list(const struct options *options, const struct pki *pki,
 int run_pki_revoke(const struct options *options) {
     struct pki pki = authority(options);
     struct pki_list list;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (pki_revoke(&pki, options->arguments[0], &list, &error) != ERROR_OK) {
         return complain(&error);
     }
@@ -93,7 +93,7 @@ int run_pki_revoke(const struct options *options) {
 int run_pki_crl(const struct options *options) {
     struct pki pki = authority(options);
     struct pki_list list;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (pki_crl(&pki, options->days, &list, &error) != ERROR_OK) {
         return complain(&error);
     }

@@ -86,7 +86,7 @@ static int print_script(const struct options *options, const struct sources *sou
     const char *name = json_member_text(sources->service, "name");
     const json_t *capacities = json_object_get(sources->service, "capacity");
     struct buffer script = {0};
-    struct error error = {ERROR_NO_MEMORY, "out of memory"};
+    struct error error = ERROR_OF(ERROR_NO_MEMORY, "out of memory");
     struct by_hand move = {.spec = &sources->spec,
                            .cluster = json_member_text(sources->version, "cluster"),
                            .script = &script,

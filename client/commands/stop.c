@@ -50,7 +50,7 @@ static bool ask_leader(struct stop_wait *wait, ProtobufCMessage *body, json_t **
     Noctua__Request request = request_with(body);
     bool is_command = request.body_case != NOCTUA__REQUEST__BODY_QUERY;
     Noctua__Reply *reply = NULL;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (is_command) {
         connection_next_command(wait->connection);
     }
@@ -178,7 +178,7 @@ static void view_safe(const json_t *document, FILE *out) {
 
 int run_nodes_prepare_stop(const struct options *options) {
     struct stop_wait wait = {.options = options, .node = options->arguments[0]};
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (options->settings_error != NULL) {
         return complain(options->settings_error);
     }

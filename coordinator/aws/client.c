@@ -49,7 +49,7 @@ struct call {
     void *context;
 };
 
-static const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
+static const struct error cancelled = ERROR_OF(ERROR_CANCELLED, "cancelled");
 
 /* --- sessions --- */
 

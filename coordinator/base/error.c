@@ -13,11 +13,14 @@ static const struct {
 #undef X
 };
 
+static_assert(ERROR_MESSAGE_MAX == MARKED_TEXT_SIZE);
+
 enum error_code error_set(struct error *error, enum error_code code, const char *format, ...) {
     if (error != NULL) {
         va_list arguments;
         va_start(arguments, format);
         error->code = code;
+        error->own_length = marked_own_length(format, arguments);
         (void)vsnprintf(error->message, sizeof error->message, format, arguments);
         va_end(arguments);
     }
@@ -28,16 +31,18 @@ enum error_code error_prefix(struct error *error, const char *format, ...) {
     if (error == NULL) {
         return ERROR_INTERNAL;
     }
-    char tail[ERROR_MESSAGE_MAX];
-    memcpy(tail, error->message, sizeof tail);
+    struct error tail = *error;
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(error->message, sizeof error->message, format, arguments);
+    struct marked_text words = marked_vformat(format, arguments);
     va_end(arguments);
-    size_t used = strlen(error->message);
-    size_t room = sizeof error->message - used;
-    (void)snprintf(error->message + used, room, ": %.*s", (int)room, tail);
-    return error->code;
+    size_t own_length = strnlen(tail.message, tail.own_length);
+    return error_set(error, tail.code, MARKED ": " MARKED, MARKED_ARGS(words), (int)own_length,
+                     tail.message, tail.message + own_length);
+}
+
+struct marked_text error_marked(const struct error *error) {
+    return marked_from(error->message, error->own_length);
 }
 
 const char *error_text(enum error_code code) {

@@ -17,6 +17,7 @@ base_dep = declare_dependency(
     'host.c',
     'log.c',
     'log_queue.c',
+    'marked_text.c',
     'saved_text.c',
     'shell_words.c',
     'text.c',

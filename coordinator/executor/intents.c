@@ -275,7 +275,7 @@ static void on_read_for_intent(void *context, const struct error *read_error,
     if (read_error == NULL && task_waits_for_set(task, service, reading)) {
         return;
     }
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     struct driver_target target;
     struct command_step fields = task_fields(task, service);
     fields.begin_age_ms = task_begin_age_ms(task);
@@ -315,7 +315,7 @@ static void on_read_for_intent(void *context, const struct error *read_error,
 }
 
 void task_intend_again(struct task *task, uint32_t service, const struct driver_reading *reading) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     enum step_cause cause = STEP_CAUSE_OTHER;
     struct driver_target target;
     struct command_step fields = task_fields(task, service);

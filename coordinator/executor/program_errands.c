@@ -56,7 +56,7 @@ static enum error_code launch_program(const struct errands *errands, const struc
 static void start_program(const struct errands *errands, struct errand *errand) {
     const struct run_step *step = &errand->step;
     struct program_news *news = &errand->news;
-    struct error error = {ERROR_OK, "its node learned of the step too late"};
+    struct error error = ERROR_OF(ERROR_OK, "its node learned of the step too late");
     struct program_report seen = {.state = PROGRAM_RUNNING};
     bool is_late = atomic_load(&errand->is_withdrawn) ||
                    clock_wall_ms(errands->clock) > step->started_wall_ms + START_WITHIN_MS;

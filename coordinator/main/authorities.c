@@ -53,7 +53,7 @@ static struct tls_crl_age read_newest_crl(const char *data, const char *authorit
 
 bool node_note_authorities(const char *data, const struct tls_identity *identity) {
     struct buffer text = {0};
-    struct error error = {ERROR_NO_MEMORY, "no memory to note the CAs"};
+    struct error error = ERROR_OF(ERROR_NO_MEMORY, "no memory to note the CAs");
     const char *authorities = tls_identity_authorities(identity);
     struct tls_crl_age crl = tls_identity_crl_age(identity);
     if (tls_crl_goes_back(read_newest_crl(data, authorities), crl)) {

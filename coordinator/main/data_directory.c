@@ -48,7 +48,7 @@ struct waiting_identity {
 static struct tls_identity *renew_identity(void *context) {
     struct waiting_identity *waiting = context;
     struct tls_identity *loaded = NULL;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (tls_directory_stamp(waiting->config->tls, TLS_KIND_NODE) ==
         tls_identity_stamp(waiting->identity)) {
         return NULL;

@@ -206,7 +206,7 @@ static bool read_config(const char *path, bool quiet, struct node_config *ret) {
 
 static int make_directory(const struct noctuad *node, bool bootstrap) {
     const struct node_config *config = &node->config;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (!node_become_owner(config->data)) {
         (void)fprintf(stderr, "noctuad: can't write %s as its owner: %s\n", config->data,
                       strerror(errno));
@@ -235,7 +235,7 @@ static int run_daemon(struct noctuad *node, const char *path) {
     prepare_node(node, path);
     node->loop = uv_default_loop();
     log_configure(node->config.log.level, node->config.log.format, node->config.node);
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     int status = EXIT_SUCCESS;
     enum error_code code = node_first_start(node, &error);
     if (code == ERROR_OK) {

@@ -70,7 +70,7 @@ void node_on_reload_signal(uv_signal_t *signal, int number) {
     struct noctuad *node = signal->data;
     struct node_config *next = allocate_zeroed(sizeof *next);
     struct tls_identity *identity = NULL;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     (void)number;
     supervisor_notify("RELOADING=1");
     bool good = read_config(node, next, &error);

@@ -671,7 +671,7 @@ static void free_modules(struct noctuad *node) {
 }
 
 int node_run(struct noctuad *node) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (node_create_modules(node, &error) != ERROR_OK) {
         /* The modules that did start needn't be closed. They hold only locks and files, which the
          * kernel releases when the process exits. */

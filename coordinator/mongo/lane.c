@@ -137,7 +137,7 @@ static enum mongo_login_fault set_certificate(mongoc_uri_t *uri, const struct mo
 
 static bool set_files(mongoc_uri_t *uri, const struct mongo_uri *from,
                       const struct mongo_target *target, struct mongo_outcome *ret) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     ret->login_fault = !from->tls ? LOGIN_FAULT_NONE
                        : set_authorities(uri, from, target, &error)
                            ? set_certificate(uri, from, target, &error)
@@ -221,7 +221,7 @@ static mongoc_uri_t *make_uri(const struct mongo_lane *lane, uint32_t answer_ms,
     if (!good || !set_tls(uri, &from)) {
         fail(ret, MONGO_RESULT_INTERNAL, "the connection's options can't be set");
     } else if (set_files(uri, &from, target, ret)) {
-        struct error error = {ERROR_INVALID, "the login can't be set"};
+        struct error error = ERROR_OF(ERROR_INVALID, "the login can't be set");
         if (lane->is_anonymous || set_login(uri, &from, target, &ret->login_fault, &error)) {
             return uri;
         }

@@ -461,7 +461,7 @@ static void on_claim_frame(struct connection *connection, const uint8_t *payload
                            size_t size_bytes) {
     const struct peers *peers = connection->peers;
     const struct tls_peer sender = *tls_stream_peer(connection->stream);
-    struct error error = {ERROR_CANCELLED, "the claims are exchanged"};
+    struct error error = ERROR_OF(ERROR_CANCELLED, "the claims are exchanged");
     struct claim claim;
     bool is_valid = text_equal(sender.cluster, peers->cluster) &&
                     claim_decode(payload, size_bytes, &claim, &error) == ERROR_OK;

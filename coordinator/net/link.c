@@ -217,7 +217,7 @@ void link_on_up(struct link *link, struct connection *connection, const struct t
     uv_timer_stop(&link->timer);
     link->up_ms = peers_now_ms(peers);
     link->round_trip_us = 0;
-    link->last_error = (struct error){ERROR_OK, ""};
+    link->last_error = (struct error){0};
     memset(&link->dial_log, 0, sizeof link->dial_log);
     LOG_EVENT(PEER_LINK_UP, LOG_TEXT("peer", link->id),
               LOG_TEXT("address", tls_stream_address(stream)), LOG_TEXT("version", hello->version));

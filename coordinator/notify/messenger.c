@@ -149,7 +149,7 @@ static void try_letter(struct letter *letter) {
     static const struct http_response nothing = {.status = 0};
     struct messenger *messenger = letter->messenger;
     char secret[MESSENGER_SECRET_SIZE];
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (messenger_read_secret(&letter->receiver, messenger->secrets, secret, &error) != ERROR_OK) {
         /* A person may mend the secret, so the letter is tried again. */
         letter_end_try(letter, DELIVERY_AGAIN, &nothing, error.message);

@@ -125,7 +125,7 @@ static void test_message_receiver(struct receiver_reach *routes, struct receiver
                                   const struct notify_receiver *receiver) {
     const char *secrets = routes->messages->config->secrets;
     char secret[MESSENGER_SECRET_SIZE];
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (messenger_read_secret(receiver, secrets, secret, &error) != ERROR_OK) {
         http_client_fail(routes->http, &error, on_receiver_tested, slot);
     } else if (receiver->kind == RECEIVER_EMAIL) {

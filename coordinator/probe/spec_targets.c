@@ -208,7 +208,7 @@ static void configure_checks(struct observer *observer) {
     observer->disk_report = NULL;
     uint32_t count = fill_targets(observer, state, NULL);
     struct probe_target *targets = calloc(count + 1, sizeof *targets);
-    struct error error = {ERROR_NO_MEMORY, "out of memory"};
+    struct error error = ERROR_OF(ERROR_NO_MEMORY, "out of memory");
     (void)fill_targets(observer, state, targets);
     if (targets == NULL ||
         probe_engine_configure(observer->engine, targets, count, &error) != ERROR_OK) {

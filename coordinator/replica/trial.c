@@ -210,7 +210,7 @@ enum error_code trial_prepare(const struct trial *trial, struct error *error) {
 }
 
 void trial_name_real_directory(const struct trial *trial, struct error *error) {
-    struct error told = {error->code, ""};
+    struct error told = {.code = error->code};
     const char *rest = error->message;
     for (const char *at; (at = strstr(rest, trial->copy)) != NULL;
          rest = at + strlen(trial->copy)) {

@@ -89,7 +89,7 @@ static int tell_not_tried(const struct noctuad *node, const char *why) {
  * empty temporary folder for the copy, which the parent removes afterwards. */
 static int try_start(struct noctuad *node, const char *user, const char *folder) {
     struct node_config *config = &node->config;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     char real[CONFIG_PATH_SIZE], copy[CONFIG_PATH_SIZE] = "";
     (void)TEXT_COPY(real, config->data);
     (void)TEXT_APPEND(copy, "%s/data", folder);
@@ -203,7 +203,7 @@ static int try_start_somewhere(struct noctuad *node, const char *user) {
 }
 
 static int check_identity(struct noctuad *node, const char *user) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     if (node->identity == NULL &&
         node_load_identity(&node->config, &node->identity, &error) != ERROR_OK) {
         return tell_failure(node, user, error.message);
@@ -220,7 +220,7 @@ static int check_identity(struct noctuad *node, const char *user) {
  * would miss wrong permissions. Stores that user's name in `user`, which stays empty if the user
  * doesn't change. Returns an exit status. */
 static int become_user_of_node(struct noctuad *node, char user[NAME_SIZE]) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     uid_t caller = geteuid();
     char *config_path = realpath(node->config_path, NULL);
     if (text_equal(node->config.tls, TLS_OF_UNIT)) {

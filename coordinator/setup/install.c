@@ -328,7 +328,7 @@ static enum error_code install_files(struct work *work, struct error *error) {
 
 int install_bundle(const char *bundle_path, const char *config_path) {
     static struct work work;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     struct yaml_tree tree = {NULL, NULL};
     size_t size_bytes = 0;
     const char *slash = strrchr(config_path, '/');

@@ -143,7 +143,7 @@ static void begin_reading(struct database_watch *watch, struct watched *watched,
         .confirm_ms = spec->policy.confirm_ms,
     };
     struct reader *reader = &watched->readers[region];
-    struct error error = {ERROR_NO_MEMORY, "out of memory"};
+    struct error error = ERROR_OF(ERROR_NO_MEMORY, "out of memory");
     *reader = (struct reader){.began_ms = watched->history.now_ms,
                               .began_index = state->applied_index,
                               .examines = examines};

@@ -253,7 +253,7 @@ static void conclude_survey(struct survey *survey, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];
     struct latch_survey_result result = {.stage = LATCH_WAITS};
     struct latch_zone zones[ZONE_MAX];
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     struct buffer script = {0};
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         survey->found.follow &= zone_pairs_follow(&survey->states[z], survey->found.checks.move.id);
@@ -284,7 +284,7 @@ static void conclude_survey(struct survey *survey, uint32_t service) {
     buffer_finish(&script);
 }
 
-static const struct error spec_changed = {ERROR_CANCELLED, "the spec changed meanwhile"};
+static const struct error spec_changed = ERROR_OF(ERROR_CANCELLED, "the spec changed meanwhile");
 
 static void on_survey_checks(void *context, const struct error *error,
                              const struct latch_checks *checks) {

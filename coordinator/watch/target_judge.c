@@ -123,7 +123,7 @@ static bool spec_may_be_older(const struct state *state, uint32_t s, uint32_t zo
  * problem to `finding`. The caller has already checked that no record points to a wrong region. */
 static void judge_records(const struct zone_view *view, uint32_t active,
                           struct inspection *finding) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     char diff[REASON_SIZE - 32] = "";
     enum error_code code = zone_compare(view, active, diff, sizeof diff, &error);
     if (code != ERROR_OK || diff[0] != '\0') {

@@ -127,7 +127,7 @@ static bool is_same(const struct blob *a, const struct blob *b) {
 /* --- split, and written again --- */
 
 static bool split(const bson_t *config, struct driver_reading *ret) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     memset(ret, 0, sizeof *ret);
     enum error_code code = mongo_config_split(config, ret, &error);
     assert(code == error.code);

@@ -88,7 +88,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
     ldns_rdf *zone = rfc2136_name_parse(target.spec.id, NULL);
     const struct driver_reading *reading = NULL;
     struct rfc2136_reader *reader = NULL;
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     assert(rfc2136_reader_create(&target, zone, &reader, NULL) == ERROR_OK);
     for (bool ok = true; ok && reading == NULL;) {
         rfc2136_batch_finish(&batch);

@@ -64,7 +64,7 @@ struct credentials {
     void *close_context;
 };
 
-static const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
+static const struct error cancelled = ERROR_OF(ERROR_CANCELLED, "cancelled");
 
 static void on_timer(uv_timer_t *timer);
 

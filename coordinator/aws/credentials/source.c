@@ -63,7 +63,7 @@ static void on_credentials(void *context, const struct credential_result *result
         return;
     }
     if (fetch->source->stopped) {
-        fetch_fail(fetch, &(struct error){ERROR_CANCELLED, "cancelled"});
+        fetch_fail(fetch, &(struct error)ERROR_OF(ERROR_CANCELLED, "cancelled"));
         return;
     }
     struct sts_regions regions;

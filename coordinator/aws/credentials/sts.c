@@ -164,7 +164,7 @@ static void post(struct aws_http *http, const struct sts_regions *regions,
         send_request(call);
         return;
     }
-    const struct error error = {ERROR_LIMIT, "STS: too large a request"};
+    const struct error error = ERROR_OF(ERROR_LIMIT, "STS: too large a request");
     finish(call, &(struct credential_result){.error = &error});
 }
 

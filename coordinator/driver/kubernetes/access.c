@@ -45,8 +45,8 @@ struct login {
 
 /* Calls the callback, and then wipes the secrets and frees `login`. */
 static void login_end(struct login *login, const struct error *error) {
-    static const struct error no_memory = {ERROR_NO_MEMORY,
-                                           "no memory for a kubeconfig's credentials"};
+    static const struct error no_memory =
+        ERROR_OF(ERROR_NO_MEMORY, "no memory for a kubeconfig's credentials");
     if (error == NULL && (login->ca.failed || login->certificate.failed || login->key.failed ||
                           login->authorization.failed)) {
         error = &no_memory;

@@ -242,14 +242,14 @@ static void send_request(struct operation *op, const struct kubernetes_connectio
         request.headers[count++] = "Content-Type: application/json-patch+json";
     }
     if (!write_url(op, connection->server, url)) {
-        const struct error error = {ERROR_LIMIT, "the server's URL is too long"};
+        const struct error error = ERROR_OF(ERROR_LIMIT, "the server's URL is too long");
         http_client_fail(op->driver->http, &error, on_response, op);
         return;
     }
     http_client_send(op->driver->http, &request, on_response, op);
 }
 
-static const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
+static const struct error cancelled = ERROR_OF(ERROR_CANCELLED, "the driver is closed");
 
 /* Sends the operation's next request, now that the cluster's address and credentials are known.
  *
@@ -296,7 +296,7 @@ static void change_next(struct operation *op) {
         buffer_clear(&op->patch);
         kubernetes_write_patch(&reading, &op->want, part, &op->patch);
         if (op->patch.failed) {
-            const struct error error = {ERROR_NO_MEMORY, "no memory for the patch"};
+            const struct error error = ERROR_OF(ERROR_NO_MEMORY, "no memory for the patch");
             end_failed(op, &error);
             return;
         }

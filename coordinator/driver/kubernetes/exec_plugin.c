@@ -286,7 +286,8 @@ void exec_plugins_get(struct exec_plugins *plugins, const struct kubeconfig *con
     }
     buffer_forget(&run);
     if (plugin == NULL) {
-        const struct error error = {ERROR_LIMIT, "too many different kubeconfigs with an `exec`"};
+        const struct error error =
+            ERROR_OF(ERROR_LIMIT, "too many different kubeconfigs with an `exec`");
         on_credential(context, &error, NULL);
         return;
     }

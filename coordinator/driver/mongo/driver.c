@@ -503,7 +503,7 @@ static void act_on_set(struct driver *base, const struct database_target *target
 
 static void close_driver(struct driver *base) {
     struct mongo_driver *driver = (struct mongo_driver *)base;
-    const struct error cancelled = {ERROR_CANCELLED, "the driver is closed"};
+    const struct error cancelled = ERROR_OF(ERROR_CANCELLED, "the driver is closed");
     /* The driver may be freed only after all its timers have closed. Count one more timer for
      * driver->kept.timer, which is closed below. */
     driver->open_count++;

@@ -215,7 +215,7 @@ static void send_batch(void *context) {
 /* Ends an operation that sends a single DNS request (any kind but CALL_READ), with the outcome that
  * the server's reply shows. */
 static void take_reply(struct call *call) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     call->outcome = rfc2136_judge(&call->batch, &call->batch.messages[0], &call->key,
                                   call->target.spec.id, &error);
     if (call->kind == CALL_TEST && call->outcome == RFC2136_DONE) {
@@ -231,7 +231,7 @@ static void take_reading(struct call *call) {
         ERROR_OK) {
         fail_call(call, &error);
     } else if (call->reading != NULL) {
-        end_call(call, &(struct error){ERROR_OK, ""});
+        end_call(call, &(struct error){0});
     } else {
         send_batch(call);
     }
@@ -454,7 +454,7 @@ static void close_driver(struct driver *base) {
     driver->is_closing = true;
     for (struct call *call = driver->first; call != NULL; call = call->next) {
         if (!call->is_over) {
-            end_call(call, &(struct error){ERROR_CANCELLED, "cancelled"});
+            end_call(call, &(struct error)ERROR_OF(ERROR_CANCELLED, "cancelled"));
         }
     }
     schedule_soon(driver);

@@ -200,7 +200,7 @@ static bool take_set(struct rfc2136_reader *reader, const struct rfc2136_batch *
         return false;
     }
     struct zone_record *set = &sets->items[sets->count++];
-    struct error problem = {ERROR_NO_MEMORY, "out of memory"};
+    struct error problem = ERROR_OF(ERROR_NO_MEMORY, "out of memory");
     rfc2136_name_write(wanted->name, true, set->name);
     (void)TEXT_APPEND(set->name, ".");
     (void)TEXT_COPY(set->type, type_name);

@@ -503,7 +503,7 @@ static void describe_missing(struct route53_reader *reader, const struct wanted_
  * example because one is missing. */
 static enum error_code take_fence_snapshot(struct route53_reader *reader, struct error *error) {
     struct driver_reading *now = &reader->now;
-    struct error refused = {ERROR_OK, ""};
+    struct error refused = {0};
     now->fence_present = reader->fences->count > 0;
     if (now->fence_present &&
         zone_fence_read(reader->fences, now->fence, now->fence_form, &refused) != ERROR_OK) {
@@ -575,7 +575,7 @@ static void begin_pass(struct route53_reader *reader) {
         reader->names[i].done = false;
         drop_records(reader, i);
     }
-    reader->refused = (struct error){ERROR_OK, ""};
+    reader->refused = (struct error){0};
 }
 
 /* Ends a "pass", which is one round of fetching the fence and all of the target's records. Sets

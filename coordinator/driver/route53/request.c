@@ -53,7 +53,7 @@ static bool is_worth_waiting(const struct aws_error *refusal) {
  * answered with a 4xx error that Noctua knows. After any other failure of a request that was sent,
  * the outcome is reported as unknown, because Route 53 may have applied the change. */
 static void on_sent_reply(void *context, const struct aws_reply *reply) {
-    static const struct error none = {ERROR_OK, ""};
+    static const struct error none = {0};
     struct route53_call *call = context;
     const struct http_response *http = reply->http;
     const struct aws_error *refusal = &reply->refusal;
@@ -159,7 +159,7 @@ static void on_get_reply(void *context, const struct aws_reply *reply) {
 
 static void feed_listing_part(struct route53_call *call, const struct route53_query *query,
                               const struct route53_listing_part *page) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     bool done = false;
     call->backoffs = 0;
     call->saw_beginning = call->saw_beginning || query->name[0] == '\0';

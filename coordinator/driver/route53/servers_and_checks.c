@@ -41,7 +41,7 @@ static void store_name_servers(const struct route53_listing_part *page, struct z
 
 static void on_listed(void *context, const struct error *error, const struct buffer *body) {
     struct zone_servers *zone = context;
-    struct error problem = {ERROR_PROTOCOL, "the zone has no NS record"};
+    struct error problem = ERROR_OF(ERROR_PROTOCOL, "the zone has no NS record");
     struct route53_listing_part page;
     zone->is_being_read = false;
     if (error != NULL) {
@@ -131,7 +131,7 @@ static void on_status(void *context, const struct error *error, const struct buf
 
 static void request_health_check(struct check_reading *reading, const char *suffix,
                                  route53_get_cb on_got) {
-    static const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
+    static const struct error cancelled = ERROR_OF(ERROR_CANCELLED, "cancelled");
     char path[ROUTE53_PATH_SIZE];
     if (reading->route53->closing) {
         fail_check_read(reading, &cancelled);

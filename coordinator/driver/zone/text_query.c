@@ -39,7 +39,7 @@ static void ask_zones_server(struct zone_text_query *asking, const char *ip) {
 static void on_server_resolved(void *context, const struct error *error,
                                const struct name_values *values) {
     if (error != NULL) {
-        on_reply(context, &(struct error){ERROR_UNAVAILABLE, ""}, NULL);
+        on_reply(context, &(struct error){.code = ERROR_UNAVAILABLE}, NULL);
     } else {
         ask_zones_server(context, values->items[0]);
     }

@@ -109,7 +109,7 @@ void loss_run_command(struct sim_node *node) {
     bool restores = is_restoring(node);
     struct replica_options options;
     struct held_log held = {0};
-    struct error error = {ERROR_OK, "done"};
+    struct error error = ERROR_OF(ERROR_OK, "done");
     node_replica_options(node->daemon, &options);
     enum error_code code = read_log(node, &options, &held, &error);
     code = code != ERROR_OK ? code : make_group(node, &options, &held, &error);

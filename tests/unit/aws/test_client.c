@@ -103,7 +103,7 @@ static int tear_down(void **state) {
 static void on_listed(void *context, const struct error *error, const struct s3_listing *listing,
                       uint64_t wall_ms) {
     (void)context, (void)listing, (void)wall_ms;
-    test.error = error == NULL ? (struct error){ERROR_OK, ""} : *error;
+    test.error = error == NULL ? (struct error){0} : *error;
     test.done = true;
 }
 

@@ -12,6 +12,7 @@ foreach name : [
   'json',
   'log',
   'log_queue',
+  'marked_text',
   'saved_text',
   'shell_words',
   'text',

@@ -4,7 +4,7 @@
 #include "base/error.h"
 
 TEST(test_set_fills_and_returns) {
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     assert_int_equal(error_set(&error, ERROR_LIMIT, "%d is over %s", 9, "8"), ERROR_LIMIT);
     assert_int_equal(error.code, ERROR_LIMIT);
     assert_string_equal(error.message, "9 is over 8");

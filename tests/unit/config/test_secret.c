@@ -66,7 +66,7 @@ static const struct {
 
 static void check(size_t row, const char *reference) {
     char to[ROOM] = "before";
-    struct error error = {ERROR_OK, ""};
+    struct error error = {0};
     enum error_code code = secret_read(reference, directory, to, sizeof to, &error);
     bool good = code == rows[row].code &&
                 (code == ERROR_OK ? text_equal(to, rows[row].shown)

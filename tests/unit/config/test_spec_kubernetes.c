@@ -185,7 +185,7 @@ TEST(other_settings_are_refused) {
     };
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         struct kubernetes_location place = {.region = "untouched"};
-        struct error error = {ERROR_OK, ""};
+        struct error error = {0};
         assert_int_equal(kubernetes_settings_read(texts[i], "b", &place, &error), ERROR_INVALID);
         assert_string_not_equal(error.message, "");
         assert_string_equal(place.region, "untouched");

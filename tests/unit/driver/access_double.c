@@ -59,7 +59,7 @@ static void on_timer_closed(uv_handle_t *handle) {
 
 void kubernetes_access_close(struct kubernetes_access *access, void (*on_closed)(void *context),
                              void *context) {
-    const struct error cancelled = {ERROR_CANCELLED, "cancelled"};
+    const struct error cancelled = ERROR_OF(ERROR_CANCELLED, "cancelled");
     access->on_closed = on_closed;
     access->context = context;
     if (access->waiting != NULL) {

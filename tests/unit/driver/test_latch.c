@@ -125,7 +125,7 @@ static int tear_down(void **state) {
 
 static void take_error(const struct error *error) {
     test.done = true;
-    test.error = error == NULL ? (struct error){ERROR_OK, ""} : *error;
+    test.error = error == NULL ? (struct error){0} : *error;
 }
 
 static void on_read(void *context, const struct error *error,

@@ -29,7 +29,7 @@ TEST(test_the_forms_of_a_key) {
     };
     for (size_t i = 0; i < ARRAY_LENGTH(texts); i++) {
         struct rfc2136_key key;
-        struct error error = {ERROR_OK, ""};
+        struct error error = {0};
         (void)rfc2136_key_parse(texts[i], &key, &error);
         assert_string_equal(error.message, "");
         assert_string_equal(key.name, "noctua");

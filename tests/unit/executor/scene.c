@@ -138,7 +138,7 @@ static void driver_reads(struct driver *driver, const struct driver_target *targ
                          const char *change_id, driver_read_cb on_read, void *context) {
     struct scene *scene = (struct scene *)((char *)driver - offsetof(struct scene, driver));
     if (target->family == FAMILY_ZONE && target->zone.is_background && !scene->holds_background) {
-        on_read(context, &(const struct error){ERROR_TIMEOUT, "no answer"}, NULL);
+        on_read(context, &(const struct error)ERROR_OF(ERROR_TIMEOUT, "no answer"), NULL);
         return;
     }
     struct played_request *request = ask_fenced(driver, target, context);
@@ -556,7 +556,7 @@ void scene_close(struct scene *scene) {
             struct driver_sent sent = {.reply = DRIVER_REPLY_UNKNOWN};
             request->on_sent(request->context, &sent);
         } else {
-            struct error error = {ERROR_CANCELLED, "closed"};
+            struct error error = ERROR_OF(ERROR_CANCELLED, "closed");
             answer_error(request, &error);
         }
         free(request);

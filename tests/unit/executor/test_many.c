@@ -191,7 +191,7 @@ TEST(test_close_waits_for_a_read, PLAYED) {
     executor_lead(scene->executor, true, scene->group.term);
     run_loop(scene);
     assert_false(scene->closed);
-    struct error error = {ERROR_CANCELLED, "closed"};
+    struct error error = ERROR_OF(ERROR_CANCELLED, "closed");
     void *context = read->context;
     driver_read_cb on_read = read->on_read;
     scene->request_count = 0;

@@ -77,7 +77,7 @@ TEST(keys_are_read_or_told) {
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         EVP_PKEY *key = NULL;
-        struct error error = {ERROR_OK, ""};
+        struct error error = {0};
         write_key("x.key", rows[i].form);
         enum error_code code = pem_read_key("x.key", rows[i].passphrase, &key, &error);
         if (code != rows[i].code || !text_equal(error.message, rows[i].words) ||
@@ -206,7 +206,7 @@ TEST(what_openssl_reads_is_read) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         X509 *certificate = NULL;
         EVP_PKEY *key = NULL;
-        struct error error = {ERROR_OK, ""};
+        struct error error = {0};
         write_lines("x.pem", rows[i].head, rows[i].before, rows[i].behind, text);
         if (rows[i].is_refused) {
             expect_refused(ERROR_INVALID, "x.pem" NO_PEM);

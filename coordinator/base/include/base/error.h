@@ -6,6 +6,8 @@
 
 #include <stdarg.h>
 
+#include "base/marked_text.h"
+
 /*            code         text                       worth trying again as it is */
 #define ERROR_TABLE(X)                                                                             \
     X(OK, "ok", false)                                                                             \
@@ -42,11 +44,17 @@ enum [[nodiscard]] error_code {
 
 struct error {
     enum error_code code;
+    /* The two parts of a marked text (base/marked_text.h). Only the functions below write them. */
     char message[ERROR_MESSAGE_MAX];
+    uint16_t own_length;
 };
 
+/* Initializes a struct error with a string literal. */
+#define ERROR_OF(code, literal) {(code), "" literal, sizeof(literal) - 1}
+
 /* Fills `error` (which may be NULL) and returns `code`, so that a failing function can end with
- * `return error_set(error, ERROR_LIMIT, "...")`. A longer message is cut. */
+ * `return error_set(error, ERROR_LIMIT, "...")`. A longer message is cut. The format says which
+ * words are Noctua's own, as that of marked_format does. */
 enum error_code error_set(struct error *error, enum error_code code, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -58,6 +66,10 @@ enum error_code error_prefix(struct error *error, const char *format, ...)
  * that was forgotten in front of error_set or error_prefix doesn't compile. */
 #define error_fill(...) ((void)error_set(__VA_ARGS__))
 #define error_add_prefix(...) ((void)error_prefix(__VA_ARGS__))
+
+struct marked_text error_marked(const struct error *error);
+/* The arguments that put an error's message at MARKED in a format. */
+#define ERROR_ARGS(error) MARKED_ARGS(error_marked(error))
 
 const char *error_text(enum error_code code);
 bool error_retryable(enum error_code code);
