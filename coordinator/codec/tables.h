@@ -13,13 +13,15 @@ extern const struct bind_table spec_zone_table;
 extern const struct bind_table spec_run_step_table;
 extern const struct bind_table spec_table;
 
+/* ruling_tables.c */
+extern const struct bind_table ruling_table;
+
 /* command_tables.c */
 extern const struct bind_table gate_reading_table;
 extern const struct bind_table cited_report_table;
 extern const struct bind_table blob_table;
 extern const struct bind_table left_out_table;
 extern const struct bind_table roster_table;
-extern const struct bind_table ruling_table;
 extern const struct bind_table origin_table;
 extern const struct bind_table run_input_table;
 extern const struct bind_table outage_notes_table;

@@ -19,6 +19,7 @@ core_sources = files(
   'public_url.c',
   'report.c',
   'ruling.c',
+  'ruling_fields.c',
   'run_inputs.c',
   'run_nodes.c',
   'run_table.c',

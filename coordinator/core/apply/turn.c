@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "past/level4_moves.h"
 #include "core/move.h"
+#include "core/ruling_fields.h"
 #include "past/past.h"
 #include "plan_rules.h"
 #include "words.h"
@@ -45,8 +46,7 @@ enum core_error apply_ruling(struct apply *a) {
     if (c->spec_index != state->spec_index || c->epoch != s->epoch) {
         return CORE_CHANGED;
     }
-    if (c->ruling.to >= state->spec.region_count || c->ruling.users >= state->spec.region_count ||
-        c->ruling.chosen >> state->spec.region_count != 0) {
+    if (!ruling_fits_regions(&c->ruling, state->spec.region_count)) {
         return CORE_NO_REGION;
     }
     if (c->ruling.to != s->ruling.to || (c->ruling.is_lost && !s->ruling.is_lost) ||

@@ -50,20 +50,10 @@ struct objection {
     enum row row;
 };
 
-/* What the rule remembers from one ruling to the next. A ruling stores these fields under the same
- * names, and core/ruling.h describes them. */
-struct notes {
-    bool is_lost;
-    uint64_t trial_ms, certain_ms, retry_ms;
-    bool has_come_back, url_has_worked, may_have_unseen_writes, was_down_to_promote;
-    uint64_t loss_ms;
-    struct region_notes regions[REGION_MAX];
-};
-
 /* Everything that the conditions in rows.def may read. Nothing here changes while they do. */
 struct judging {
     const struct situation *is;
-    const struct notes *notes;
+    const struct ruling *notes; /* from notes_update */
     enum serving serving;
     uint32_t waived; /* see find_waived */
 };
@@ -108,7 +98,7 @@ static inline bool may_write_at_home(const struct situation *is) {
 }
 
 /* Whether Noctua's own steps may have caused an outage of the region. */
-static inline bool is_excused(const struct notes *notes, uint32_t r) {
+static inline bool is_excused(const struct ruling *notes, uint32_t r) {
     return notes->regions[r].excused_ms != 0;
 }
 
@@ -123,10 +113,11 @@ static inline uint64_t at_most(const struct situation *is, uint64_t deadline_ms,
 
 /* --- notes.c --- */
 
-/* Brings the notes of the last ruling up to date with the situation. */
-void notes_update(const struct situation *is, struct notes *ret);
+/* Begins the next ruling: fills in its *notes*, which are all that it remembers of the last ruling
+ * and the situation. The fields of the answer stay 0. */
+void notes_update(const struct situation *is, struct ruling *ret);
 /* Returns how well the users' region serves. */
-enum serving find_serving(const struct situation *is, const struct notes *notes);
+enum serving find_serving(const struct situation *is, const struct ruling *notes);
 
 /* --- regions.c: questions about one region that several tables ask --- */
 
@@ -185,7 +176,7 @@ struct permit find_permit(const struct judging *j, const struct choice *choice);
 
 /* --- turn.c --- */
 
-/* When the open move is replaced. core/ruling.h describes the fields. */
+/* When the open move is replaced. core/ruling_fields.def describes the fields. */
 struct turn_times {
     uint64_t differs_ms, turn_ms;
     bool is_turn_due;

@@ -1,7 +1,9 @@
 /* The first part of the rule for moves (rule.c): it brings the notes of the last ruling up to date,
  * and says how well the users' region serves. The tables then only read the notes. */
 #include <assert.h>
+#include <string.h>
 
+#include "core/ruling_fields.h"
 #include "judging.h"
 
 /* How long the rule remembers, as a flaw of a possible destination, that a step failed in that
@@ -103,12 +105,12 @@ static uint64_t find_excuse_ms(const struct situation *is, uint32_t r) {
     return until_ms > is->now_ms || is_back ? until_ms : 0;
 }
 
-/* Returns the new value of `was_down_to_promote`, which lasts as long as the move. */
-static bool find_was_down_to_promote(const struct situation *is) {
+/* Returns the new value of `was_down_to_promote`. */
+static bool find_was_down_to_promote(const struct situation *is, const struct ruling *notes) {
     uint32_t to = is->move.to;
     bool is_down_now =
         is->move.is_runbook_active && is->regions[to].is_changing && is_voted_down(is, to);
-    return is_leaving(is) && (is_down_now || (is->last->was_down_to_promote && !is_new_move(is)));
+    return is_leaving(is) && (is_down_now || notes->was_down_to_promote);
 }
 
 /* --- How well the users' region serves --- */
@@ -128,7 +130,7 @@ static bool is_recovery_unproven(const struct situation *is) {
  *
  * A working `public_url` outweighs the votes, because it shows that users may have something to
  * lose. That isn't so in a lost region whose lease or database a move has taken already. */
-static bool find_lost(const struct situation *is, const struct notes *notes) {
+static bool find_lost(const struct situation *is, const struct ruling *notes) {
     bool was_lost = is->last->is_lost && is->last->users == is->users;
     if (is->cannot_return || (was_lost && is_recovery_unproven(is))) {
         return true;
@@ -147,7 +149,7 @@ static bool find_lost(const struct situation *is, const struct notes *notes) {
  * users. A region that hasn't answered since the users arrived may still be starting, which matters
  * if the destination doesn't answer either, and no runbook explains that. If the region's nodes are
  * silent too, there is no doubt. */
-static uint64_t find_certain_ms(const struct situation *is, const struct notes *notes) {
+static uint64_t find_certain_ms(const struct situation *is, const struct ruling *notes) {
     if (!notes->is_lost || is->regions[is->users].is_silent) {
         return 0;
     }
@@ -159,10 +161,6 @@ static uint64_t find_certain_ms(const struct situation *is, const struct notes *
     }
     uint64_t certain_ms = is->last->certain_ms != 0 ? is->last->certain_ms : RULING_UNDATED;
     return at_most(is, certain_ms, CHANCE_MS);
-}
-
-static bool is_same_outage(const struct situation *is) {
-    return is_voted_down(is, is->users) && !have_users_moved(is);
 }
 
 /* Returns the new value of `fell_with_users`. A region that was dead already has another cause for
@@ -177,12 +175,7 @@ static bool find_fell_with_users(const struct situation *is, uint32_t r) {
     return falls_now || is->last->regions[r].fell_with_users;
 }
 
-/* Returns the new value of `url_has_worked`, which lasts as long as the region's outage. */
-static bool find_url_has_worked(const struct situation *is) {
-    return is->url_works || (is->last->url_has_worked && is_same_outage(is));
-}
-
-enum serving find_serving(const struct situation *is, const struct notes *notes) {
+enum serving find_serving(const struct situation *is, const struct ruling *notes) {
     if (!notes->is_lost) {
         return ANSWERS;
     }
@@ -297,8 +290,10 @@ static uint64_t find_trial_ms(const struct situation *is) {
  * cancelled if the region recovers. It lasts three times `confirm`, so the region is down for four
  * times `confirm` in all. If the region stayed dead through an earlier wait and then recovered
  * after all (`has_come_back`), the wait lasts six times `confirm` instead, until users move. */
-static void note_backoff(const struct situation *is, struct notes *notes) {
+static void note_backoff(const struct situation *is, struct ruling *notes) {
     const struct ruling *last = is->last;
+    notes->has_come_back = false;
+    notes->retry_ms = 0;
     if (!is->was_fruitless) {
         return;
     }
@@ -329,17 +324,17 @@ static void note_doubt(const struct situation *is, uint32_t r, struct region_not
 
 /* Returns the new value of `may_have_unseen_writes`. Once the runbook has begun, it may itself have
  * stopped the database. */
-static bool find_may_have_unseen_writes(const struct situation *is) {
+static bool find_may_have_unseen_writes(const struct situation *is, const struct ruling *notes) {
     bool is_noticed = is->url_outlives_database && !is->move.has_run;
-    return is_noticed || (is->last->may_have_unseen_writes && is_same_outage(is) && !is->url_works);
+    return is_noticed || (notes->may_have_unseen_writes && !is->url_works);
 }
 
 /* Returns the new value of `loss_ms`. A lease has stopped the writers when the runbook begins.
  * Without a lease, the loss may grow for as long as the old primary is left, and after the runbook
  * no lag measures it any more. Nor does a lag measure the writes of a primary that is cut off. */
-static uint64_t find_loss_ms(const struct situation *is, const struct notes *notes) {
+static uint64_t find_loss_ms(const struct situation *is, const struct ruling *notes) {
     const struct move_facts *move = &is->move;
-    uint64_t noted_ms = is_new_move(is) ? 0 : is->last->loss_ms;
+    uint64_t noted_ms = notes->loss_ms;
     if (notes->may_have_unseen_writes && move->to != is->users) {
         return RULING_LOSS_UNKNOWN;
     }
@@ -362,15 +357,28 @@ static uint64_t find_loss_ms(const struct situation *is, const struct notes *not
 
 /* --- All notes, each after those that it depends on --- */
 
-void notes_update(const struct situation *is, struct notes *ret) {
+/* Copies the fields of the last ruling that still hold, by the column LASTS of ruling_fields.def. A
+ * region that the service may no longer use loses its notes. */
+static void carry_notes(const struct situation *is, struct ruling *ret) {
+    *ret = *is->last;
+    memset(ret->regions, 0, sizeof ret->regions);
+    for (uint32_t i = 0; i < is->order_count; i++) {
+        ret->regions[is->order[i]] = is->last->regions[is->order[i]];
+    }
+    ruling_forget(ret, LASTS_ONE_RULING);
+    if (is_new_move(is)) {
+        ruling_forget(ret, LASTS_MOVE);
+    }
+    if (!is_voted_down(is, is->users) || have_users_moved(is)) {
+        ruling_forget(ret, LASTS_OUTAGE);
+    }
+}
+
+void notes_update(const struct situation *is, struct ruling *ret) {
     assert(is->order_count <= REGION_MAX);
-    *ret = (struct notes){0};
+    carry_notes(is, ret);
     for (uint32_t i = 0; i < is->order_count; i++) {
         uint32_t r = is->order[i];
-        ret->regions[r] = is->last->regions[r];
-        /* These two fields are a part of the last answer, and aren't carried along. */
-        ret->regions[r].lack = REASON_NONE;
-        ret->regions[r].lack_row = ROW_NONE;
         ret->regions[r].excused_ms = find_excuse_ms(is, r);
     }
     ret->is_lost = find_lost(is, ret);
@@ -381,11 +389,14 @@ void notes_update(const struct situation *is, struct notes *ret) {
         note_doubt(is, r, &ret->regions[r]);
         ret->regions[r].fell_with_users = find_fell_with_users(is, r);
     }
-    ret->url_has_worked = find_url_has_worked(is);
-    ret->was_down_to_promote = find_was_down_to_promote(is);
+    ret->url_works = is->url_works;
+    ret->url_has_worked = ret->url_has_worked || is->url_works;
+    ret->url_outlives_database = is->url_outlives_database;
+    ret->has_old_primary = is->has_old_primary;
+    ret->was_down_to_promote = find_was_down_to_promote(is, ret);
     ret->trial_ms = find_trial_ms(is);
     ret->certain_ms = find_certain_ms(is, ret);
     note_backoff(is, ret);
-    ret->may_have_unseen_writes = find_may_have_unseen_writes(is);
+    ret->may_have_unseen_writes = find_may_have_unseen_writes(is, ret);
     ret->loss_ms = find_loss_ms(is, ret);
 }

@@ -20,13 +20,13 @@
 #include "core/rule.h"
 
 #include <assert.h>
-#include <string.h>
 
+#include "core/ruling_fields.h"
 #include "judging.h"
 
 /* Fills in the ruling about the open move: where the service should be, how far the move may go
  * now, and, if the move leads to the wrong region, when it is to be ended, undone or redirected. */
-static void judge_move(const struct situation *is, const struct notes *notes,
+static void judge_move(const struct situation *is, const struct ruling *notes,
                        struct ruling *ruling) {
     struct judging j = {.is = is, .notes = notes, .serving = find_serving(is, notes)};
     j.waived = find_waived(&j);
@@ -35,11 +35,7 @@ static void judge_move(const struct situation *is, const struct notes *notes,
 
     ruling->epoch = is->move.epoch;
     ruling->users = is->users;
-    ruling->is_lost = notes->is_lost;
     ruling->waived = j.waived;
-    ruling->has_old_primary = is->has_old_primary;
-    ruling->was_down_to_promote = notes->was_down_to_promote;
-    ruling->loss_ms = notes->loss_ms;
     ruling->to = choice.to;
     ruling->allowance = permit.allowance;
     ruling->reason = permit.reason;
@@ -72,11 +68,11 @@ static void note_given_up_failure(const struct situation *is, struct ruling *rul
 
 /* Returns the destination of a failover that would be decided now (see rule_choose). Such a
  * failover would take the place of an open move, so that move is ignored. */
-static uint32_t choose_for_failover(const struct situation *is, const struct notes *notes,
+static uint32_t choose_for_failover(const struct situation *is, const struct ruling *notes,
                                     struct objection lacks[REGION_MAX]) {
     struct situation without_move = *is;
     without_move.move = (struct move_facts){.mover = MOVER_NONE};
-    struct notes assumed = *notes;
+    struct ruling assumed = *notes;
     if (!is->is_suspected_of_errors && !is->url_works) {
         assumed.is_lost = true;
     }
@@ -86,7 +82,7 @@ static uint32_t choose_for_failover(const struct situation *is, const struct not
 }
 
 /* Fills in the ruling about the open confirm window: where a failover would go at its end. */
-static void judge_window(const struct situation *is, const struct notes *notes,
+static void judge_window(const struct situation *is, const struct ruling *notes,
                          struct ruling *ruling) {
     struct objection lacks[REGION_MAX];
     uint32_t chosen = choose_for_failover(is, notes, lacks);
@@ -100,24 +96,17 @@ static void judge_window(const struct situation *is, const struct notes *notes,
 
 void rule_judge(const struct situation *situation, struct ruling *ret) {
     assert(ret != situation->last); /* the last ruling is read while the new one is written */
-    struct notes notes;
+    struct ruling notes;
     notes_update(situation, &notes);
-    *ret = (struct ruling){.time_ms = situation->now_ms,
-                           .url_works = situation->url_works,
-                           .url_outlives_database = situation->url_outlives_database,
-                           .url_has_worked = notes.url_has_worked,
-                           .may_have_unseen_writes = notes.may_have_unseen_writes,
-                           .trial_ms = notes.trial_ms,
-                           .certain_ms = notes.certain_ms,
-                           .retry_ms = notes.retry_ms,
-                           .has_come_back = notes.has_come_back};
-    memcpy(ret->regions, notes.regions, sizeof ret->regions);
+    *ret = notes;
+    ret->time_ms = situation->now_ms;
 
     if (situation->move.mover != MOVER_NONE) {
         judge_move(situation, &notes, ret);
         note_given_up_failure(situation, ret);
-    } else if (situation->has_late_writers) {
-        ret->loss_ms = RULING_LOSS_UNKNOWN;
+    } else {
+        ruling_forget(ret, LASTS_MOVE);
+        ret->loss_ms = situation->has_late_writers ? RULING_LOSS_UNKNOWN : 0;
     }
     if (situation->suspect_index != 0) {
         judge_window(situation, &notes, ret);
@@ -125,7 +114,7 @@ void rule_judge(const struct situation *situation, struct ruling *ret) {
 }
 
 uint32_t rule_choose(const struct situation *situation, enum reason lacks[REGION_MAX]) {
-    struct notes notes;
+    struct ruling notes;
     notes_update(situation, &notes);
     struct objection objections[REGION_MAX];
     uint32_t chosen = choose_for_failover(situation, &notes, objections);

@@ -18,6 +18,7 @@
 #include "core/repair.h"
 #include "core/rule.h"
 #include "core/rule_rows.h"
+#include "core/ruling_fields.h"
 #include "core/schedule.h"
 #include "core/tries.h"
 #include "plan_rules.h"
@@ -462,6 +463,7 @@ static bool propose_ruling(struct policy_round *r, uint32_t s) {
     }
     situation_read(r->state, r->input, s, &situation);
     rule_judge(&situation, &ruling);
+    ruling_limit_to_level(&ruling, r->state->feature_level);
     if (rulings_are_alike(&ruling, &service->ruling)) {
         return false;
     }

@@ -16,6 +16,7 @@
 #include "core/pending.h"
 #include "core/promise.h"
 #include "core/rule.h"
+#include "core/ruling_fields.h"
 #include "core/service_databases.h"
 #include "plan_rules.h"
 #include "words.h"
@@ -97,17 +98,7 @@ bool rule_is_needed(const struct state *state, uint32_t service) {
     if (!service_is_managed(s)) {
         return false;
     }
-    bool has_notes = s->ruling.epoch != 0 || s->ruling.trial_ms != 0 ||
-                     s->ruling.suspect_index != 0 || s->ruling.retry_ms != 0 ||
-                     s->ruling.has_come_back || s->ruling.certain_ms != 0 ||
-                     s->ruling.url_has_worked || s->ruling.url_outlives_database ||
-                     s->ruling.may_have_unseen_writes || s->ruling.loss_ms != 0;
-    for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        const struct region_notes *notes = &s->ruling.regions[r];
-        has_notes = has_notes || notes->due_ms != 0 || notes->failed_ms != 0 ||
-                    notes->excused_ms != 0 || notes->doubted_ms != 0 || notes->fell_with_users;
-    }
-    return is_judged(s) || s->suspect.open || has_notes ||
+    return is_judged(s) || s->suspect.open || !ruling_is_empty(&s->ruling) ||
            may_have_late_writers(state, service, state->time_ms);
 }
 

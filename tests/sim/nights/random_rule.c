@@ -6,6 +6,7 @@
 #include "core/policy.h"
 #include "core/plan_rules.h"
 #include "core/rule.h"
+#include "core/ruling_fields.h"
 #include "world.h"
 
 #define RULE_SALT UINT64_C(0x72756c65)
@@ -74,6 +75,21 @@ static uint32_t draw_region(struct chance *chance, const struct situation *is) {
     return region;
 }
 
+/* Gives all the remembered flags and times of the ruling, or of a region, the same values. So a new
+ * field takes no random number, and leaves the worlds of all seeds as they are. */
+static void fill_notes(struct ruling *ruling, bool of_region, uint32_t region, bool flag,
+                       uint64_t time_ms) {
+    for (uint32_t i = 0; i < ruling_field_count; i++) {
+        const struct ruling_field *field = &ruling_fields[i];
+        if (field->is_of_region != of_region || field->lasts == LASTS_ONE_RULING) {
+            continue;
+        }
+        if (field->kind == RULING_KIND_BOOL || field->kind == RULING_KIND_TIME) {
+            ruling_set(ruling, field, region, field->kind == RULING_KIND_BOOL ? flag : time_ms);
+        }
+    }
+}
+
 static void draw_answer(struct sim *sim, const struct situation *is, struct random_answer *answer) {
     struct chance *chance = &sim->random_rule.chance;
     uint32_t regions = asking->spec.region_count;
@@ -93,22 +109,17 @@ static void draw_answer(struct sim *sim, const struct situation *is, struct rand
     ruling->turn_ms = draw_time_ms(chance, is->now_ms, 2);
     ruling->is_turn_due = one_in(chance, 2);
     ruling->waived = (uint32_t)chance_next(chance);
-    ruling->trial_ms = draw_time_ms(chance, is->now_ms, 2);
-    ruling->retry_ms = ruling->certain_ms = ruling->trial_ms;
-    ruling->has_come_back = ruling->url_works = ruling->has_old_primary = ruling->is_lost;
-    ruling->url_has_worked = ruling->was_down_to_promote = ruling->is_lost;
-    ruling->url_outlives_database = ruling->may_have_unseen_writes = ruling->is_lost;
+    fill_notes(ruling, false, 0, ruling->is_lost, draw_time_ms(chance, is->now_ms, 2));
     ruling->loss_ms = ruling->turn_ms;
     for (uint32_t r = 0; r < regions; r++) {
         struct region_notes *notes = &ruling->regions[r];
         notes->lack = one_in(chance, 2) ? (uint32_t)chance_below(chance, REASON_COUNT + 2) : 0;
         notes->lack_row = 3 * notes->lack; /* also numbers that no row has */
-        notes->due_ms = draw_time_ms(chance, is->now_ms, 3);
-        notes->has_answered = one_in(chance, 2);
-        notes->failed_ms = draw_time_ms(chance, is->now_ms, 4);
+        uint64_t due_ms = draw_time_ms(chance, is->now_ms, 3);
+        bool flag = one_in(chance, 2);
+        fill_notes(ruling, true, r, flag, draw_time_ms(chance, is->now_ms, 4));
+        notes->due_ms = due_ms;
         notes->excused_ms = draw_time_ms(chance, is->now_ms, 16);
-        notes->doubted_ms = notes->failed_ms;
-        notes->was_dead = notes->has_answered;
     }
 }
 

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "core/move.h"
 #include "core/rule.h"
+#include "core/ruling_fields.h"
 
 #define START_MS UINT64_C(1700000000000)
 

@@ -12,6 +12,7 @@
 #include "core/debts.h"
 #include "core/move.h"
 #include "core/recovery.h"
+#include "core/ruling_fields.h"
 
 #define COMMANDS 100000
 #define SERVICES 2
@@ -219,6 +220,26 @@ static void any_decide(struct world *w, struct command *c) {
     }
 }
 
+static uint64_t any_value(struct world *w, enum ruling_kind kind) {
+    switch (kind) {
+    case RULING_KIND_BOOL:
+        return chance(w, 50);
+    case RULING_KIND_TIME:
+        return any_time_ms(w);
+    case RULING_KIND_INDEX:
+        return below(w, 100);
+    case RULING_KIND_NUMBER:
+        return chance(w, 20) ? (uint32_t)next(w) : below(w, REASON_COUNT + 1);
+    case RULING_KIND_ALLOWANCE:
+        return below(w, ALLOWANCE_COUNT);
+    case RULING_KIND_REGION:
+        return near32(w, (uint32_t)below(w, 3));
+    case RULING_KIND_REGION_BIT:
+        return near32(w, (uint32_t)below(w, 8));
+    }
+    return 0;
+}
+
 /* Apply doesn't judge a ruling, so no answer may break an invariant. */
 static void any_ruling(struct world *w, struct command *c) {
     const struct state *s = w->group.state;
@@ -228,29 +249,16 @@ static void any_ruling(struct world *w, struct command *c) {
     c->ruling.service = near32(w, place);
     c->ruling.spec_index = near(w, s->spec_index);
     c->ruling.epoch = near(w, service->epoch);
+    for (uint32_t i = 0; i < ruling_field_count; i++) {
+        const struct ruling_field *field = &ruling_fields[i];
+        for (uint32_t r = 0; r < ruling_field_places(field); r++) {
+            ruling_set(ruling, field, r, any_value(w, field->kind));
+        }
+    }
+    /* Apply ignores most of a ruling that is about another move or window. */
     ruling->time_ms = near(w, w->group.wall_ms) % TIME_MAX_MS;
     ruling->epoch = near(w, service->epoch);
-    ruling->users = near32(w, (uint32_t)below(w, 3));
-    ruling->to = near32(w, (uint32_t)below(w, 3));
-    ruling->is_lost = chance(w, 50);
-    ruling->allowance = (enum allowance)below(w, ALLOWANCE_COUNT);
-    ruling->reason = near32(w, (uint32_t)below(w, REASON_COUNT + 1));
-    ruling->differs_ms = any_time_ms(w);
-    ruling->turn_ms = any_time_ms(w);
-    ruling->is_turn_due = chance(w, 50);
-    ruling->waived = (uint32_t)next(w);
     ruling->suspect_index = near(w, service->suspect.index);
-    ruling->chosen = near32(w, (uint32_t)below(w, 8));
-    ruling->trial_ms = any_time_ms(w);
-    ruling->retry_ms = ruling->certain_ms = any_time_ms(w);
-    for (uint32_t r = 0; r < REGION_MAX; r++) {
-        struct region_notes *notes = &ruling->regions[r];
-        notes->lack = near32(w, (uint32_t)below(w, REASON_COUNT + 1));
-        notes->due_ms = any_time_ms(w);
-        notes->has_answered = chance(w, 50);
-        notes->failed_ms = any_time_ms(w);
-        notes->excused_ms = any_time_ms(w);
-    }
 }
 
 static void any_fence(struct world *w, uint32_t service, uint32_t step, char fence[FENCE_SIZE]) {

@@ -4,6 +4,7 @@
 #include "core/debts.h"
 #include "core/pending.h"
 #include "core/rule_rows.h"
+#include "core/ruling_fields.h"
 #include "play.h"
 
 static void allow(struct group *group, enum allowance allowance) {
@@ -606,43 +607,45 @@ TEST(test_each_row_that_blocks_a_failover_is_recorded_once_in_a_window, PLAY) {
 /* The leader commits a ruling only if it differs from the last one. */
 TEST(test_rulings_differ_in_every_field_but_their_time) {
     static const struct ruling last = {0};
-    static const struct ruling others[] = {{.epoch = 1},
-                                           {.users = 1},
-                                           {.is_lost = true},
-                                           {.to = 1},
-                                           {.allowance = ALLOW_ALL},
-                                           {.reason = 1},
-                                           {.row = 1},
-                                           {.differs_ms = 1},
-                                           {.turn_ms = 1},
-                                           {.is_turn_due = true},
-                                           {.waived = 1},
-                                           {.trial_ms = 1},
-                                           {.suspect_index = 1},
-                                           {.chosen = 1},
-                                           {.has_come_back = true},
-                                           {.retry_ms = 1},
-                                           {.certain_ms = 1},
-                                           {.url_works = true},
-                                           {.url_has_worked = true},
-                                           {.url_outlives_database = true},
-                                           {.may_have_unseen_writes = true},
-                                           {.was_down_to_promote = true},
-                                           {.has_old_primary = true},
-                                           {.loss_ms = 1},
-                                           {.regions[WEST].lack = 1},
-                                           {.regions[WEST].lack_row = 1},
-                                           {.regions[WEST].due_ms = 1},
-                                           {.regions[WEST].has_answered = true},
-                                           {.regions[WEST].was_dead = true},
-                                           {.regions[WEST].fell_with_users = true},
-                                           {.regions[WEST].failed_ms = 1},
-                                           {.regions[WEST].excused_ms = 1},
-                                           {.regions[WEST].doubted_ms = 1}};
-    for (size_t i = 0; i < ARRAY_LENGTH(others); i++) {
-        assert_false(rulings_are_alike(&last, &others[i]));
+    for (uint32_t i = 0; i < ruling_field_count; i++) {
+        const struct ruling_field *field = &ruling_fields[i];
+        for (uint32_t place = 0; place < ruling_field_places(field); place++) {
+            struct ruling other = {0};
+            ruling_set(&other, field, place, 1);
+            assert_int_equal(rulings_are_alike(&last, &other), text_equal(field->name, "time_ms"));
+        }
     }
-    assert_true(rulings_are_alike(&last, &(struct ruling){.time_ms = 1}));
+}
+
+TEST(test_a_field_of_the_table_is_the_member_of_that_name) {
+    struct ruling ruling = {0};
+    for (uint32_t i = 0; i < ruling_field_count; i++) {
+        const struct ruling_field *field = &ruling_fields[i];
+        if (text_equal(field->name, "failed_ms")) {
+            ruling_set(&ruling, field, WEST, TIME_MAX_MS);
+        } else if (text_equal(field->name, "waived") || text_equal(field->name, "is_lost")) {
+            ruling_set(&ruling, field, 0, UINT32_MAX);
+        }
+    }
+    assert_true(rulings_are_alike(&ruling, &(struct ruling){
+                                               .is_lost = true,
+                                               .waived = UINT32_MAX,
+                                               .regions[WEST].failed_ms = TIME_MAX_MS,
+                                           }));
+    assert_int_equal(ruling.regions[WEST].failed_ms, TIME_MAX_MS);
+}
+
+/* An older node couldn't decode the entry. */
+TEST(test_the_leader_commits_no_field_above_the_groups_level, PLAY) {
+    for (uint32_t level = FEATURE_LEVEL_FLOOR; level <= FEATURE_LEVEL_NEWEST; level++) {
+        struct group *group = play_open(0);
+        group->state->feature_level = group->supports = level;
+        play_vote(group, WEST, OPINION_DOWN);
+        group_service(group)->ruling.regions[WEST].fell_with_users = true;
+        assert_false(play_lead(group, 1));
+        assert_int_equal(group_service(group)->ruling.regions[WEST].fell_with_users,
+                         level_has(level, FEATURE_DATABASE_LIMITS));
+    }
 }
 
 TEST(test_a_reason_needs_its_own_text_unless_a_gate_explains_it) {

@@ -33,6 +33,8 @@ static const struct excuse {
     {"move_allowance", "execution_is_ruled(execution)", "apply never asks; the executor does"},
     {"move_is_ruled_to_go_on", "execution_is_ruled(&service->execution)", "only the executor asks"},
     {"follow_rulings", "execution_is_ruled(execution)", "it is the leader's policy"},
+    {"ruling_limit_to_level", "level_has(level, ruling_fields[i].level)",
+     "it is the leader's policy"},
     {"is_judged", "execution_is_ruled(execution)", "it prepares the leader's rule"},
     {"move_follows_standings", "execution_has_stages(execution)",
      "apply asks only about moves with stages; the executor asks about any"},
