@@ -56,6 +56,7 @@ core_sources = files(
   'past/entries.c',
   'past/level4_moves.c',
   'past/old_moves.c',
+  'past/old_rulings.c',
   'past/rise.c',
   'past/rules.c',
   'past/spec_values.c',

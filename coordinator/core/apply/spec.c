@@ -9,6 +9,7 @@
 
 #include "apply.h"
 #include "base/text.h"
+#include "core/ruling_fields.h"
 #include "past/past.h"
 
 /* Copies the used elements of a list, and zeroes the elements that are no longer used. The rest of
@@ -81,23 +82,33 @@ static void reindex_times(uint64_t times_ms[REGION_MAX], const struct spec *from
     memcpy(times_ms, kept_ms, sizeof kept_ms);
 }
 
-/* Regions get other indexes only while no move is open, so only the notes need to be kept. */
+/* Keeps all of the ruling, and translates the fields that name regions (ruling_fields.def). */
 static void reindex_ruling(struct ruling *ruling, const struct spec *from, const struct spec *to) {
-    struct ruling kept = {.time_ms = ruling->time_ms,
-                          .trial_ms = ruling->trial_ms,
-                          .certain_ms = ruling->certain_ms,
-                          .has_come_back = ruling->has_come_back,
-                          .retry_ms = ruling->retry_ms};
-    bool is_same = from->region_count == to->region_count;
+    const struct ruling old = *ruling;
+    memset(ruling->regions, 0, sizeof ruling->regions);
     for (uint32_t r = 0; r < from->region_count; r++) {
         uint32_t new_index = new_region_index(from, to, r);
-        is_same = is_same && new_index == r;
         if (new_index != NONE_INDEX) {
-            kept.regions[new_index] = ruling->regions[r];
+            ruling->regions[new_index] = old.regions[r];
         }
     }
-    if (!is_same) {
-        *ruling = kept;
+    bool lacks_region = false;
+    for (uint32_t i = 0; i < ruling_field_count; i++) {
+        const struct ruling_field *field = &ruling_fields[i];
+        for (uint32_t place = 0; place < ruling_field_places(field); place++) {
+            uint32_t value = (uint32_t)ruling_get(ruling, field, place);
+            if (field->kind == RULING_KIND_REGION_BIT) {
+                ruling_set(ruling, field, place, new_region_bits(from, to, value));
+            } else if (field->kind == RULING_KIND_REGION && ruling->epoch != 0) {
+                uint32_t new_index = new_region_index(from, to, value);
+                ruling_set(ruling, field, place, new_index == NONE_INDEX ? 0 : new_index);
+                lacks_region = lacks_region || new_index == NONE_INDEX;
+            }
+        }
+    }
+    if (lacks_region) {
+        ruling_forget(ruling, LASTS_ONE_RULING);
+        ruling_forget(ruling, LASTS_MOVE);
     }
 }
 
@@ -125,7 +136,6 @@ static void reindex_regions(struct service *service, const struct spec *from,
     service->unfenced_back = new_region_bits(from, to, service->unfenced_back) & service->unfenced;
     service->unfenced_silent = new_region_bits(from, to, service->unfenced_silent);
     service->users_behind = new_region_bits(from, to, service->users_behind);
-    reindex_ruling(&service->ruling, from, to);
     if (service->execution.approved_by[0] != '\0') {
         uint32_t new_index = new_region_index(from, to, service->execution.approved_to);
         service->execution.approved_to = new_index == NONE_INDEX ? 0 : new_index;
@@ -298,6 +308,11 @@ void state_install_spec(struct state *state, const struct spec *spec) {
             &state->spec.services[spec_find_service(&state->spec, service->name)];
         const struct spec_service *new = &spec->services[spec_find_service(spec, service->name)];
         reindex_regions(service, &state->spec, spec);
+        if (state_has(state, FEATURE_KEPT_RULINGS)) {
+            reindex_ruling(&service->ruling, &state->spec, spec);
+        } else {
+            past_reindex_ruling(&service->ruling, &state->spec, spec);
+        }
         reindex_raised_early(service, &state->spec, spec);
         reindex_peaks(service, old, new);
         reindex_runbook_records(service, old, new);

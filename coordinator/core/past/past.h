@@ -21,6 +21,11 @@ enum past_feature {
 /* Whether the entry, or one of its fields, didn't exist yet at the state's level. */
 bool past_refuses_entry(const struct state *state, const struct command *command);
 
+/* --- old_rulings.c --- */
+
+/* What a new spec did to a ruling before FEATURE_KEPT_RULINGS. */
+void past_reindex_ruling(struct ruling *ruling, const struct spec *from, const struct spec *to);
+
 /* --- rise.c --- */
 
 /* Gives the state a higher level, and converts what it remembers from lower levels. */

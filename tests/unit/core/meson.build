@@ -34,6 +34,7 @@ foreach name : [
   'mongo_steer',
   'mongo_view',
   'move',
+  'new_spec',
   'own_zone',
   'pace',
   'people',

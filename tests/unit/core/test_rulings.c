@@ -560,30 +560,6 @@ TEST(test_a_wait_for_copies_may_end_with_too_few, PLAY) {
     assert_int_equal(play_step(group, STEP_CAPACITY)->cause, STEP_CAUSE_TOO_FEW);
 }
 
-TEST(test_the_notes_follow_their_regions_into_a_new_spec, PLAY) {
-    struct group *group = play_open(WITH_RUNBOOK | WITH_MORE_REGIONS);
-    struct service *service = group_service(group);
-    service->ruling.regions[NORTH].failed_ms = 11;
-    service->ruling.regions[SOUTH].failed_ms = 22;
-    service->ruling.trial_ms = 33;
-    service->ruling.chosen = BIT(SOUTH);
-    service->unfenced = BIT(SOUTH);
-    struct spec *spec = play_spec(group);
-    assert_int_equal(group_spec(group, spec), CORE_OK);
-    assert_int_equal(service->ruling.chosen, BIT(SOUTH));
-
-    /* The north leaves the spec, and the south takes its index. */
-    spec->regions[NORTH] = spec->regions[SOUTH];
-    spec->region_count--;
-    spec->services[0].target_count--;
-    assert_int_equal(group_spec(group, spec), CORE_OK);
-    assert_int_equal(service->ruling.regions[NORTH].failed_ms, 22);
-    assert_int_equal(service->ruling.regions[SOUTH].failed_ms, 0);
-    assert_int_equal(service->ruling.trial_ms, 33);
-    assert_int_equal(service->ruling.chosen, 0);
-    assert_int_equal(service->unfenced, BIT(NORTH));
-}
-
 TEST(test_each_row_that_blocks_a_failover_is_recorded_once_in_a_window, PLAY) {
     struct group *group = play_open(0);
     group->input.readings[0].zones_fail = true;
