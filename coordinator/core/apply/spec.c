@@ -188,6 +188,45 @@ static void reindex_peaks(struct service *service, const struct spec_service *ol
     service->raise = raise;
 }
 
+/* Returns the target's number (see `zone` in struct step) in the new spec. If a zone was removed,
+ * a new zone at its index replaces it, but one that has only moved up must not get its number. */
+static uint32_t new_target_number(const struct spec_service *old, const struct spec_service *new,
+                                  uint32_t target) {
+    uint32_t capacity = target - TARGET_NUMBER_OF_CAPACITY;
+    if (target >= TARGET_NUMBER_OF_CAPACITY && capacity < old->capacity_count) {
+        uint32_t index = spec_find_capacity(new, old->capacity[capacity].name);
+        return index == NONE_INDEX ? target : TARGET_NUMBER_OF_CAPACITY + index;
+    }
+    if (target >= old->zone_count) {
+        return target;
+    }
+    uint32_t index = spec_find_zone(new, old->zones[target].id);
+    if (index != NONE_INDEX) {
+        return index;
+    }
+    bool is_taken =
+        target < new->zone_count && spec_find_zone(old, new->zones[target].id) != NONE_INDEX;
+    return is_taken && new->zone_count < ZONE_MAX ? new->zone_count : target;
+}
+
+/* The last operation's steps explain a zone that points to the wrong region, so they must keep
+ * naming their own targets. */
+static void reindex_steps(struct execution *execution, const struct spec_service *old,
+                          const struct spec_service *new) {
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        execution->steps[i].zone = new_target_number(old, new, execution->steps[i].zone);
+    }
+}
+
+/* Otherwise reindex_regions would turn it into an approval of the first region. */
+static void end_approval_of_removed_region(struct execution *execution, const struct spec *from,
+                                           const struct spec *to) {
+    if (new_region_index(from, to, execution->approved_to) == NONE_INDEX) {
+        memset(execution->approved_by, 0, sizeof execution->approved_by);
+        execution->approved_to = 0;
+    }
+}
+
 /* Moves each runbook's record (the history of its runs and scheduled times) to the runbook's index
  * in the new spec. A runbook that keeps its name keeps its record. If its schedule has changed, the
  * past scheduled times are forgotten, and the new schedule counts from now. */
@@ -307,6 +346,10 @@ void state_install_spec(struct state *state, const struct spec *spec) {
         const struct spec_service *old =
             &state->spec.services[spec_find_service(&state->spec, service->name)];
         const struct spec_service *new = &spec->services[spec_find_service(spec, service->name)];
+        if (state_has(state, FEATURE_REINDEXED_OPERATIONS)) {
+            reindex_steps(&service->execution, old, new);
+            end_approval_of_removed_region(&service->execution, &state->spec, spec);
+        }
         reindex_regions(service, &state->spec, spec);
         if (state_has(state, FEATURE_KEPT_RULINGS)) {
             reindex_ruling(&service->ruling, &state->spec, spec);

@@ -100,3 +100,88 @@ TEST(test_a_ruling_for_a_removed_region_keeps_only_what_outlasts_its_move, PLAY)
     assert_true(
         rulings_are_alike(ruling, &(struct ruling){.trial_ms = 33, .url_has_worked = true}));
 }
+
+/* --- the last operation --- */
+
+TEST(test_an_approval_ends_when_its_region_leaves_the_spec, PLAY) {
+    struct group *group = play_open(WITH_MORE_REGIONS);
+    struct execution *execution = &group_service(group)->execution;
+    (void)TEXT_COPY(execution->approved_by, "alice");
+    execution->approved_to = NORTH;
+    remove_north(group);
+    assert_string_equal(execution->approved_by, "");
+}
+
+TEST(test_an_approval_follows_its_region, PLAY) {
+    struct group *group = play_open(WITH_MORE_REGIONS);
+    struct execution *execution = &group_service(group)->execution;
+    (void)TEXT_COPY(execution->approved_by, "alice");
+    execution->approved_to = SOUTH;
+    remove_north(group);
+    assert_string_equal(execution->approved_by, "alice");
+    assert_string_equal(region_name(group->state, execution->approved_to), "south");
+}
+
+/* The service has the zones Z1 and Z2, and the capacities "app" and "jobs". It has moved once. */
+static struct group *open_with_two_of_each(void) {
+    struct group *group = play_open(WITH_COPIES);
+    struct spec *spec = play_spec(group);
+    struct spec_service *service = &spec->services[0];
+    service->zones[service->zone_count++] = service->zones[0];
+    (void)TEXT_COPY(service->zones[1].id, "Z2");
+    service->records[service->record_count] = service->records[0];
+    service->records[service->record_count++].zone = 1;
+    (void)spec_add_capacity(spec, "jobs");
+    assert_int_equal(group_spec(group, spec), CORE_OK);
+    play_order(group, EXECUTION_SWITCHOVER, WEST);
+    play_on(group);
+    return group;
+}
+
+static uint32_t target_of_step(const struct group *group, const char *name) {
+    const struct execution *execution = group_execution(group);
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        if (text_equal(execution->steps[i].name, name)) {
+            return execution->steps[i].zone;
+        }
+    }
+    fail_msg("no step %s", name);
+    return NONE_INDEX;
+}
+
+/* Otherwise, one zone's failed step would explain a foreign change in the other zone. */
+TEST(test_the_steps_of_the_last_move_follow_their_targets, PLAY) {
+    struct group *group = open_with_two_of_each();
+    const struct spec_service *old = &group->state->spec.services[0];
+    struct spec *spec = play_spec(group);
+    for (uint32_t i = 0; i < 2; i++) {
+        spec->services[0].zones[i] = old->zones[1 - i];
+        spec->services[0].capacity[i] = old->capacity[1 - i];
+    }
+    assert_int_equal(group_spec(group, spec), CORE_OK);
+    assert_int_equal(target_of_step(group, "dns"), 1);
+    assert_int_equal(target_of_step(group, "dns-2"), 0);
+    assert_int_equal(target_of_step(group, "scale-app"), TARGET_NUMBER_OF_CAPACITY + 1);
+    assert_int_equal(target_of_step(group, "scale-jobs"), TARGET_NUMBER_OF_CAPACITY);
+}
+
+TEST(test_a_zone_does_not_get_the_step_of_a_removed_zone, PLAY) {
+    struct group *group = open_with_two_of_each();
+    struct spec *spec = play_spec(group);
+    struct spec_service *service = &spec->services[0];
+    service->zones[0] = service->zones[1];
+    service->zone_count--;
+    service->record_count--;
+    assert_int_equal(group_spec(group, spec), CORE_OK);
+    assert_int_equal(spec_target_kind(service, target_of_step(group, "dns")), TARGET_KIND_COUNT);
+    assert_int_equal(target_of_step(group, "dns-2"), 0);
+}
+
+/* A person has made a lost zone anew, and the advice about the failed step must still name it. */
+TEST(test_a_zone_that_replaces_another_gets_its_step, PLAY) {
+    struct group *group = open_with_two_of_each();
+    struct spec *spec = play_spec(group);
+    (void)TEXT_COPY(spec->services[0].zones[0].id, "Z3");
+    assert_int_equal(group_spec(group, spec), CORE_OK);
+    assert_int_equal(target_of_step(group, "dns"), 0);
+}
