@@ -9,16 +9,13 @@ DESTDIR ?=
 SOURCES = git ls-files -z '*.c' '*.h'
 # On a terminal one line shows how far the build is.
 NINJA = ninja $(shell [ -t 2 ] || echo --quiet)
-PYTEST = env NOCTUA_BUILD="$$PWD/build/debug" PYTHONDONTWRITEBYTECODE=1 /usr/bin/python3 -m pytest \
-    -v --tb=short --durations=10 -p no:cacheprovider
-REAL_TARGETS = integration tests/unit/driver/capacity-tool tests/world/kubernetes-console
 
 .DEFAULT_GOAL := all
 .NOTPARALLEL: # the targets share their build directories
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-all test-long test-real test-k8s test-kubelet test-arm64 test-moto test-mongo test-postgres test-year test-sweep test-release test-fast install fmt fmt-check tidy reference diagrams picture release-data clean help
+.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-ci test-release install fmt reference diagrams picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default); outside Debian, RAFT_SOURCE=FOLDER names libraft's source
 	@deploy/bootstrap/configure release
@@ -75,74 +72,17 @@ fuzz: ## every decoder of outside bytes, by libFuzzer: SECONDS_EACH=60, or RUNS=
 	@SECONDS_EACH='$(SECONDS_EACH)' RUNS='$(RUNS)' TARGET='$(TARGET)' tests/fuzz/run
 
 model: ## every reachable state of the protocol's models; NAME=move-no-burn TRACE=1 tells a counterexample
-	@deploy/bootstrap/install test-all
+	@deploy/bootstrap/install model
 	@tests/model/check $(if $(TRACE),--trace) $(NAME)
 
-test: ## every part of the product, in some minutes: format, unit, simulator, integration
+test: ## every part of the product, in some minutes; `tests/run --list` lists all suites, and `tests/run SUITE` runs one
 	@tests/run
 
-test-all: ## about 20 minutes: slow tests, linters, coverage and sanitizers
-	@tests/run --rest
-test-long: ## what doesn't fit into CI, one to two hours: rare faults, the package, real servers, the image, long simulations, the models, a fresh Debian 13
-	@tests/run --long
+test-ci: ## what CI runs after `make test`: slow tests, real servers, linters and sanitizers; about half an hour
+	@tests/run --tier $@
 
-test-real: ## a selection of tests on real MongoDB, Kubernetes, moto and OpenTofu, about half an hour; installs them from conda-forge, and mongosh from npm; LONG=1 adds the Terraform module, with the AWS provider (1.3 GB)
-	@tests/run real $(if $(filter 1,$(LONG)),real-long package-aws)
-
-test-mongo: ## all tests with replica sets, the test world's and real ones; MONGO="7.0 8.0 8.3" chooses versions (8.0)
-	@deploy/bootstrap/install test
-	@deploy/bootstrap/configure debug
-	@$(NINJA) -C build/debug integration
-	@NOCTUA_MONGO=all deploy/bootstrap/servers mongodb mongosh -- $(PYTEST) \
-	    tests/integration/mongo/test_mongo_*.py tests/integration/world/test_world_mongo.py -n 2
-
-test-postgres: ## all tests on real Patroni, with 20 switchovers under load, as root; half an hour
-	@deploy/bootstrap/install test-real
-	@deploy/bootstrap/configure debug
-	@$(NINJA) -C build/debug integration
-	@NOCTUA_SWITCHOVERS=20 $(PYTEST) -rP -n 2 tests/integration/databases/test_patroni.py \
-	    tests/integration/databases/test_patroni_*.py
-
-test-year: ## the events of an ordinary year, in a shop of real programs, as root; within 40 minutes
-	@deploy/bootstrap/install test-year
-	@deploy/bootstrap/configure debug
-	@$(NINJA) -C build/debug integration
-	@$(PYTEST) tests/year -n 2
-
-test-k8s: ## all tests of the driver of Kubernetes, and of the test world's clusters, on a real control plane
-	@deploy/bootstrap/install test-real
-	@deploy/bootstrap/configure debug
-	@$(NINJA) -C build/debug $(REAL_TARGETS)
-	@deploy/bootstrap/servers kubernetes helm -- $(PYTEST) tests/k8s
-
-test-kubelet: ## the Helm chart under a real kubelet, as root: install, renewal, failover, lost volume, upgrade
-	@tests/run kubelet
-
-test-arm64: ## the package and the image for arm64, as root: a failover on an emulated machine; half an hour
-	@deploy/bootstrap/install test-arm64
-	@tests/arm64/run
-
-test-moto: ## all tests of ECS, Auto Scaling, CloudWatch and the recovery plan's AWS programs, on moto_server
-	@deploy/bootstrap/install test-real
-	@deploy/bootstrap/configure debug
-	@$(NINJA) -C build/debug $(REAL_TARGETS)
-	@deploy/bootstrap/servers moto tofu -- $(PYTEST) tests/moto
-
-test-sweep: ## the tests of crashes, damage, stalls and recovery at full length, on ext4 and on XFS; needs root
-	@[ "$$(id -u)" = 0 ] || { echo "These tests mount disks: run them as root" >&2; exit 1; }
-	@deploy/bootstrap/install test-all
-	@deploy/bootstrap/configure debug
-	@$(NINJA) -C build/debug integration
-	@NOCTUA_SWEEP=ext4 NOCTUA_STALLS=all $(PYTEST) -n 2 tests/integration/disks/test_crashes.py \
-	    tests/integration/disks/test_damage.py tests/integration/disks/test_disk_stall.py \
-	    tests/integration/group/test_adopt_all.py tests/integration/group/test_recover.py
-	@NOCTUA_SWEEP=xfs $(PYTEST) -n 2 tests/integration/disks/test_crashes.py tests/integration/group/test_recover.py
-
-test-release: test-sweep test-long mutants test-mongo test-postgres test-year test-k8s test-moto test-kubelet test-arm64 ## every test that CI leaves out, as root; some hours
-	@tests/run real-long package-aws
-
-test-fast: ## format and unit tests only
-	@tests/run format unit
+test-release: ## every test that CI leaves out, as root; some hours
+	@tests/run --tier $@
 
 install: ## install below $(DESTDIR)$(PREFIX) (PREFIX=/usr/local)
 	@deploy/bootstrap/configure release
@@ -161,12 +101,6 @@ image: ## the container image noctua:VERSION, with podman or docker on any Linux
 fmt: ## format all C files with clang-format
 	@deploy/bootstrap/install test
 	@$(SOURCES) | xargs -0 -r clang-format-22 -i
-
-fmt-check: ## fail if a C file isn't formatted
-	@tests/run format
-
-tidy: ## clang-tidy over all C files (cached by content)
-	@tests/run tidy
 
 reference: ## write the commands, keys and alarms of docs/reference, and the manual's screens, in some minutes
 	@deploy/bootstrap/install test

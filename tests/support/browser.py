@@ -25,7 +25,7 @@ KEYS = {"Tab": {"windowsVirtualKeyCode": 9}, "Enter": {"windowsVirtualKeyCode": 
 class Browser:
     def __init__(self, directory):
         program = os.environ.get("NOCTUA_CHROMIUM") or shutil.which("chromium")
-        assert program, "Chromium isn't installed: run deploy/bootstrap/install test-all"
+        assert program, "Chromium isn't installed: run deploy/bootstrap/install page"
         directory.mkdir(parents=True)
         as_root = ("--no-sandbox",) if os.geteuid() == 0 else ()  # Chromium refuses to start otherwise
         # The protocol's pipes are the descriptors 3 and 4. Chromium ends when they close.

@@ -1,5 +1,6 @@
 """The releases in tests/released, and the programs of the last one, built from git's history."""
 
+import contextlib
 import fcntl
 import hashlib
 import inspect
@@ -100,3 +101,9 @@ def build(commit, directory):
         done = subprocess.run(step, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               env={**os.environ, "CC": compiler}, check=False)
         assert done.returncode == 0, f"{step}: {done.stdout[-3000:]}"
+
+
+if __name__ == "__main__":
+    # tests/run builds the programs ahead of time. If the sources are missing, each test says so.
+    with contextlib.suppress(pytest.skip.Exception):
+        program("noctuad")

@@ -1,5 +1,5 @@
-# Each of these tests takes over 8 s. `make test` leaves them to the stage "sanitizers", which runs
-# the suites "unit" and "lengthy".
+# Each of these tests takes over 8 s. `make test` leaves them to the suite "sanitizers", which runs
+# all unit tests.
 lengthy_tests = [
   'codec-state',
   'core_random',

@@ -27,7 +27,7 @@ def open_shop(tmp_path, record_property):
     @contextlib.contextmanager
     def open_shop(**options):
         with contextlib.ExitStack() as stack:
-            assert not whole_shop.missing_programs(), "run deploy/bootstrap/install test-year"
+            assert not whole_shop.missing_programs(), "run deploy/bootstrap/install test year"
             try:
                 stack.enter_context(name_servers.own_network())
             except name_servers.NoNamespace as reason:

@@ -1,6 +1,6 @@
 """`DNS=real make demo` as a person uses it, the demo's end, and its answers to unusual variables.
 
-The stages `debian13` and `real` of tests/run play the demo's other variants."""
+The suites `debian13` and `real` of tests/run play the demo's other variants."""
 
 import contextlib
 import os
