@@ -1,4 +1,5 @@
 import contextlib
+import fcntl
 import os
 import subprocess
 import sys
@@ -37,6 +38,21 @@ def in_user_namespace(item):
     replacement.own_markers += item.own_markers
     replacement.fixturenames.clear()
     return replacement
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_collection():
+    """Each worker of each suite collects all files, and rewriting their assertions takes seven seconds. So the first
+    worker keeps the result below build/, while the others wait for it."""
+    with contextlib.ExitStack() as stack:
+        if "NOCTUA_TESTS" in os.environ:
+            cache = noctua.ROOT / "build" / "pycache"
+            cache.mkdir(parents=True, exist_ok=True)
+            fcntl.flock(stack.enter_context(open(cache / "lock", "wb")), fcntl.LOCK_EX)
+            patch = stack.enter_context(pytest.MonkeyPatch.context())
+            patch.setattr(sys, "pycache_prefix", str(cache))
+            patch.setattr(sys, "dont_write_bytecode", False)
+        yield
 
 
 def pytest_collection_modifyitems(config, items):
