@@ -97,6 +97,25 @@ def test_a_folder_that_no_suite_names_is_run(tree):
     assert "::test_good" in (tree.root / "build/times/a.tsv").read_text()
 
 
+def test_unit_tests_are_built_run_and_counted(tree):
+    tree.write("meson.build", """project('p')
+made = custom_target('made', output: 'made', command: ['touch', '@OUTPUT@'])
+sh = find_program('sh')
+test('good', sh, args: ['-c', 'test -e $0 && echo "[  PASSED  ] 3 test(s)."', made], suite: 'new')
+test('bad', sh, args: ['-c', 'echo the cause; exit 1'])
+test('later', sh, args: ['-c', 'exit 1'], suite: ['new', 'slow'])
+""")
+    tree.script("deploy/bootstrap/configure", "meson setup build/$1")
+    said, _ = tree.run(("a", 'Meson(without="slow")', {"build": "debug", "targets": ""}))
+    assert said.endswith("\n3 passed, 1 failed\n") and "--- bad\nFAIL\nthe cause\n" in said, said
+
+
+def test_a_failed_build_fails_its_suite_only(tree):
+    tree.script("deploy/bootstrap/configure", "echo no compiler; exit 1")
+    said, _ = tree.run(("a", 'Script("true")', {"build": "debug"}), ("b", 'Script("true")', {}))
+    assert said.endswith("\n1 passed, 1 failed\n") and "no compiler" in said.partition("=== b")[2], said
+
+
 @pytest.mark.parametrize("is_timeless", [True, False])
 def test_a_suite_that_hangs_is_stopped(tree, is_timeless):
     said, status = tree.run(("a", 'Script("sleep 600")', {"limit_s": 1, "is_timeless": is_timeless}))
