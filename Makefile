@@ -15,7 +15,7 @@ NINJA = ninja $(shell [ -t 2 ] || echo --quiet)
 SEEDS ?= 1000
 JOBS ?= $(shell nproc)
 SECONDS_EACH ?= 60
-.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-ci test-release install fmt reference diagrams picture release-data clean help
+.PHONY: all deb image demo bench sim mutants jepsen coverage fuzz model test test-ci test-release install fmt reference diagrams golden picture release-data clean help
 
 all: ## build the product, and the test world of the demo, into build/release (default); outside Debian, RAFT_SOURCE=FOLDER names libraft's source
 	@deploy/bootstrap/configure release
@@ -111,6 +111,10 @@ reference: ## write the commands, keys and alarms of docs/reference, and the man
 diagrams: ## write state-machines.md and rule.md of docs/internals from the tables in the code
 	@deploy/bootstrap/configure release
 	@$(NINJA) -C build/release diagrams
+
+golden: ## rewrite the long expected texts of the unit tests
+	@deploy/bootstrap/configure debug
+	@$(NINJA) -C build/debug golden
 
 picture: ## play a failover, and write the README's picture of the web page
 	@deploy/bootstrap/install picture
