@@ -67,7 +67,7 @@ static void print_offer(const char *text, size_t length) {
         (void)printf("offers='");
         for (unsigned g = 0; g < GATE_COUNT; g++) {
             enum gate gate = (enum gate)g;
-            if (gate_is_manual(gate) && gate_is_skippable(gate) && gate != GATE_IN_PROGRESS) {
+            if (gate_is_manual(gate) && gate_is_skippable(gate)) {
                 (void)printf(" %s", gate_word(gate));
             }
         }

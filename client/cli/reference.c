@@ -80,8 +80,8 @@ static void print_gates_of(const char *introduction, bool is_manual, bool is_ski
     (void)printf("\n%s\n\n", introduction);
     for (unsigned g = 0; g < GATE_COUNT; g++) {
         enum gate gate = (enum gate)g;
-        bool skips = gate_is_skippable(gate) && gate != GATE_IN_PROGRESS; /* needs `cancel` */
-        if (gate_is_manual(gate) == is_manual && (!is_manual || skips == is_skippable)) {
+        if (gate_is_manual(gate) == is_manual &&
+            (!is_manual || gate_is_skippable(gate) == is_skippable)) {
             (void)printf("- `%s`: %s\n", gate_word(gate), gate_doc(gate));
         }
     }

@@ -126,7 +126,8 @@ const char *gate_result_text(enum gate_result result) {
 }
 
 bool gate_is_skippable(enum gate gate) {
-    return gate != GATE_MONGO_MEMBER && gate != GATE_MONGO_MAJORITY && gate != GATE_DATABASE_SOURCE;
+    return gate != GATE_IN_PROGRESS && gate != GATE_MONGO_MEMBER && gate != GATE_MONGO_MAJORITY &&
+           gate != GATE_DATABASE_SOURCE;
 }
 
 static bool is_of_watched(enum gate gate) {

@@ -29,8 +29,8 @@ bool concern_find_gates_to_skip(const struct facts *facts, uint32_t service,
         return false;
     }
     uint32_t skip = move.failing;
-    if (skip != 0 && (preview_move(facts, service, kind, to, skip, &move) != CORE_OK ||
-                      move.failing != 0 || (skip & GATE_BIT(GATE_IN_PROGRESS)) != 0)) {
+    if (skip != 0 &&
+        (preview_move(facts, service, kind, to, skip, &move) != CORE_OK || move.failing != 0)) {
         return false;
     }
     (void)document_gate_list(skip, skips, CONCERN_TEXT_SIZE);

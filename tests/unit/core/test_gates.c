@@ -116,8 +116,9 @@ TEST(test_each_gate) {
         assert_int_equal(gates[rows[i].gate].result, GATE_FAIL);
         failing = read_gates(&group, false, 0);
         assert_int_equal(failing, rows[i].operator_too ? bit : 0);
-        assert_int_equal(read_gates(&group, false, bit), 0);
-        if (rows[i].operator_too) {
+        bool stays = rows[i].break_it == in_progress;
+        assert_int_equal(read_gates(&group, false, bit), stays ? bit : 0);
+        if (rows[i].operator_too && !stays) {
             assert_int_equal(gates[rows[i].gate].result, GATE_SKIPPED);
         }
         seen[rows[i].gate] = true;

@@ -119,6 +119,18 @@ TEST(test_the_preview_refuses_a_second_switchover_while_the_first_prepares, SHOW
     expect_text("failing.0", "in_progress");
 }
 
+TEST(test_the_preview_lets_nobody_skip_an_open_operation, SHOWN) {
+    const uint32_t skip = GATE_BIT(GATE_IN_PROGRESS);
+    struct facts facts;
+    struct move_preview asked;
+    open_with(WITH_RUNBOOK);
+    begin_switchover(STEP_SWITCH);
+    look(&facts, LEADER_PLACE);
+    assert_int_equal(preview_move(&facts, 0, EXECUTION_REPAIR, EAST, skip, &asked), CORE_OK);
+    assert_int_equal(group_move(&group, "us-east-1", EXECUTION_REPAIR, skip), CORE_IN_PROGRESS);
+    assert_int_equal(asked.failing, skip);
+}
+
 TEST(test_a_failure_that_follows_the_users_gets_no_third_move, SHOWN) {
     begin_failover(east_down);
     group_carry_out(&group);
