@@ -55,13 +55,20 @@ struct citations {
 void policy_cite(const struct state *state, const struct policy_input *input, uint32_t service,
                  struct citations *ret);
 
-/* --- verdict/gates.c --- */
+/* --- destination.c --- */
+/* Counts the services, other than this one, that are active in the region or are moving there. */
+uint32_t destination_count_others(const struct state *state, uint32_t service, uint32_t region);
 /* Whether the region can take this service too, without exceeding its `max_active`. */
 bool destination_has_room(const struct state *state, uint32_t service, uint32_t region);
 bool destination_is_healthy(const struct state *state, uint32_t service, uint32_t region);
 bool destination_has_values(const struct state *state, uint32_t service, uint32_t region);
 bool destination_passes_as_cold(const struct state *state, uint32_t service, uint32_t region);
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
+
+/* --- verdict/gates.c --- */
+/* Evaluates the gates for turning the open move to the region `to`. Returns the gate that blocks
+ * the turn, or GATE_COUNT. If the service's mode and another gate both block it, returns the other.
+ */
 enum gate policy_read_turn_gates(const struct state *state, const struct policy_input *input,
                                  uint32_t service, uint32_t to,
                                  struct gate_reading gates[GATE_COUNT]);

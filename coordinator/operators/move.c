@@ -2,6 +2,7 @@
  * move is refused. A move that passes is proposed to the log, where state_apply checks it again. */
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/order.h"
 #include "explain/concern.h"
 #include "explain/documents.h"
 #include "explain/group.h"
@@ -116,7 +117,7 @@ static void say_no_target(const struct facts *facts, uint32_t service, struct an
  * no standby, the document explains why Noctua wouldn't move the service either. */
 static json_t *explain_no_target(const struct facts *facts, const struct wanted_move *wanted) {
     struct move_preview preview;
-    uint32_t standby = preview_first_standby(facts->state, wanted->service);
+    uint32_t standby = order_first_standby(facts->state, wanted->service);
     enum core_error error = preview_move_of_set(facts, wanted->service, wanted->kind, standby,
                                                 wanted->skip, &wanted->mongo, &preview);
     bool fails_gate = error == CORE_OK && preview.failing != 0;

@@ -471,9 +471,9 @@ static enum core_error check_move(const struct apply *a, const struct command_mo
     }
     bool is_old_side = state_has(state, FEATURE_OLD_SIDE_GATE) && mongo_is_old_side(s, &c->mongo);
     /* Only the leader has the readings that explain the destination's outage. */
-    bool awaits_promotion = c->kind == EXECUTION_FAILOVER &&
-                            s->ruling.regions[to].fell_with_users &&
-                            c->gates[GATE_TARGET_HEALTHY].value == GATE_TARGET_AWAITS_PROMOTION;
+    bool awaits_promotion =
+        c->kind == EXECUTION_FAILOVER && s->ruling.regions[to].fell_with_users &&
+        gate_cause(GATE_TARGET_HEALTHY, &c->gates[GATE_TARGET_HEALTHY]) == CAUSE_AWAITS_PROMOTION;
     uint32_t waived = c->skipped_gates | (awaits_promotion ? GATE_BIT(GATE_TARGET_HEALTHY) : 0);
     if (execution_kind_moves(c->kind) &&
         (is_old_side || !operator_gates_pass(state, service, to, waived) ||

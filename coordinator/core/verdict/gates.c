@@ -1,69 +1,274 @@
-/* Evaluates the gates of a move (core/gate.h), and chooses the destination of a failover or of a
- * turn (an undo or redirection of an open move). The leader's policy decides with these functions,
- * and previews and `noctuactl status` use them to explain a decision. core/apply/ recomputes the
- * gates that depend only on committed state, with the helpers that plan_rules.h declares. In the
- * names of gates and functions here, "target" means the destination. */
+/* Evaluates the gates (core/gates.h). Each gate has one function here, which its row in gates.def
+ * names. The function only measures; gates_read works out from the row whether the gate applies or
+ * is skipped. In the names of gates, "target" means the destination. */
+#include "core/gates.h"
+
 #include <assert.h>
-#include <string.h>
 
 #include "apply/apply.h"
-#include "core/capacity.h"
 #include "core/clocks.h"
+#include "core/errors.h"
 #include "core/move.h"
-#include "core/rule.h"
 #include "core/service_databases.h"
 #include "plan_rules.h"
 
-bool under_maintenance(const struct state *state, uint32_t service, uint32_t region) {
-    return state_override(state, OVERRIDE_MAINTENANCE, state->services[service].name,
-                          region_name(state, region)) != NULL;
+/* The context of one call of gates_read. */
+struct asking {
+    const struct state *state;
+    const struct policy_input *input;
+    const struct gate_question *question;
+    enum gate_purpose purpose;
+    uint32_t service, to;
+    bool has_destination;
+    const struct service *s;
+    const struct spec_service *spec;
+    struct gate_evidence evidence;
+    struct votes of_active; /* all zero if no region is active */
+    const struct mongo_view *set;
+    struct database_finding findings[DATABASE_MAX];
+    /* The readings of the databases' gates, from the functions that apply calls too. */
+    struct gate_reading of_databases[GATE_COUNT];
+    enum gate gate; /* the gate that is being read */
+};
+
+static const struct gate_reading not_applicable = {.result = GATE_NOT_APPLICABLE};
+
+static struct gate_reading make_gate_reading(bool pass, uint64_t value, uint64_t limit) {
+    return (struct gate_reading){
+        .result = pass ? GATE_PASS : GATE_FAIL, .value = value, .limit = limit};
 }
 
-/* Returns true if each of the service's DNS records has a value for the region. */
-bool destination_has_values(const struct state *state, uint32_t service, uint32_t region) {
-    const struct spec_service *spec = &state->spec.services[service];
-    for (uint32_t i = 0; i < spec->record_count; i++) {
-        if (spec->records[i].value[region].text[0] == '\0') {
-            return false;
+static struct gate_reading fail_if(bool is_so) {
+    return make_gate_reading(!is_so, is_so ? 1 : 0, 0);
+}
+
+static bool is_for(const struct asking *a, uint8_t purposes) {
+    return (a->purpose & purposes) != 0;
+}
+
+/* --- what people allow --- */
+
+static struct gate_reading read_mode(const struct asking *a) {
+    enum service_mode mode = a->spec->mode;
+    bool is_approved = a->s->suspect.approved && a->s->suspect.approved_to == a->to;
+    return make_gate_reading(mode == MODE_AUTO || (mode == MODE_ADVISE && is_approved), mode,
+                             MODE_AUTO);
+}
+
+static struct gate_reading read_automation(const struct asking *a) {
+    return fail_if(a->state->halted);
+}
+
+static struct gate_reading read_paused(const struct asking *a) {
+    return fail_if(state_override(a->state, OVERRIDE_PAUSE, a->s->name, NULL) != NULL);
+}
+
+static struct gate_reading read_vetoed(const struct asking *a) {
+    bool is_rejected = is_for(a, FOR_UNATTENDED | FOR_STANDBY) && a->s->suspect.rejected;
+    return fail_if(is_rejected ||
+                   state_override(a->state, OVERRIDE_VETO, a->s->name, NULL) != NULL);
+}
+
+/* --- the evidence --- */
+
+struct gate_evidence gates_cite_evidence(const struct state *state,
+                                         const struct policy_input *input, uint32_t service) {
+    struct citations citations;
+    policy_cite(state, input, service, &citations);
+    return (struct gate_evidence){citations.votes, citations.majority_age_ms};
+}
+
+static struct gate_reading read_verdict(const struct asking *a) {
+    const struct votes *votes = &a->of_active;
+    bool is_open = a->s->suspect.open;
+    uint32_t down = is_open ? a->evidence.votes : votes->down;
+    return make_gate_reading(
+        is_open && votes->regions >= VERDICT_REGIONS_MIN && down >= votes->need, down, votes->need);
+}
+
+static struct gate_reading read_confirmed(const struct asking *a) {
+    uint64_t confirm_ms = steady_confirm_ms(a->state, a->service);
+    if (!a->s->suspect.open) {
+        return make_gate_reading(false, 0, confirm_ms);
+    }
+    uint64_t age_ms = a->evidence.age_ms;
+    return make_gate_reading(age_ms != UINT64_MAX && age_ms >= confirm_ms, age_ms, confirm_ms);
+}
+
+static struct gate_reading read_observers(const struct asking *a) {
+    const struct votes *votes = &a->of_active;
+    if (a->s->active >= a->state->spec.region_count) {
+        return make_gate_reading(false, 0, 0);
+    }
+    uint32_t observers = votes->up + votes->degraded + votes->down;
+    return votes->regions < VERDICT_REGIONS_MIN
+               ? make_gate_reading(false, observers, VERDICT_REGIONS_MIN)
+               : make_gate_reading(observers >= votes->need, observers, votes->need);
+}
+
+/* The value is the larger of two durations: how far the clocks of a majority of the nodes differ
+ * from each other, and how far this leader's clock differs from those clocks. */
+static struct gate_reading read_clock(const struct asking *a) {
+    if (a->input->lacks_clocks) {
+        return not_applicable;
+    }
+    struct clocks clocks;
+    clocks_read(a->state, a->input, &clocks);
+    uint64_t wall_ms = a->input->wall_ms;
+    uint64_t own_ms =
+        clocks.wall_ms > wall_ms ? clocks.wall_ms - wall_ms : wall_ms - clocks.wall_ms;
+    uint64_t off_ms = own_ms > clocks.spread_ms ? own_ms : clocks.spread_ms;
+    return make_gate_reading(off_ms <= CLOCK_SPREAD_MAX_MS, off_ms, CLOCK_SPREAD_MAX_MS);
+}
+
+/* --- earlier operations --- */
+
+static bool is_other_operation_open(const struct asking *a) {
+    switch (a->purpose) {
+    case FOR_AUTOMATIC:
+    case FOR_REHEARSAL:
+        return move_holds_failover(a->s, true);
+    case FOR_TURN:
+        return false;
+    case FOR_FAILOVER:
+        return move_holds_operation(a->s, EXECUTION_FAILOVER);
+    case FOR_STANDBY:
+        return a->s->suspect.open || execution_is_open(&a->s->execution);
+    default: /* the other operations wait for the same ones as a switchover */
+        return move_holds_operation(a->s, EXECUTION_SWITCHOVER);
+    }
+}
+
+static struct gate_reading read_in_progress(const struct asking *a) {
+    if (is_other_operation_open(a)) {
+        return fail_if(true);
+    }
+    bool is_half_moved = is_for(a, FOR_UNATTENDED | FOR_STANDBY) && move_needs_person(a->s);
+    return make_gate_reading(!is_half_moved, 0, 0);
+}
+
+static bool has_ended_by_now(const struct asking *a, uint64_t end_ms) {
+    return a->question->time_ms != 0 && end_ms <= a->question->time_ms;
+}
+
+static struct gate_reading read_cooldown(const struct asking *a) {
+    const struct state *state = a->state;
+    uint64_t end_ms = service_last_move_ms(state, a->service);
+    uint64_t limit_ms = a->spec->policy.cooldown_ms;
+    if (end_ms == 0) {
+        return make_gate_reading(true, UINT64_MAX, limit_ms);
+    }
+    uint64_t since_ms = state->time_ms > end_ms ? state->time_ms - end_ms : 0;
+    return make_gate_reading(since_ms >= limit_ms || bounds_exempt_move(state, a->service) ||
+                                 has_ended_by_now(a, end_ms + limit_ms),
+                             since_ms, limit_ms);
+}
+
+static struct gate_reading read_flapping(const struct asking *a) {
+    const struct state *state = a->state;
+    uint32_t moves = service_recent_moves(state, a->service);
+    uint32_t limit = a->spec->policy.max_moves;
+    bool has_ended = has_ended_by_now(a, policy_flapping_end_ms(state, a->service));
+    if (state->time_ms < bounds_fruitless_end_ms(state, a->service)) {
+        return gate_reading_with_cause(has_ended ? GATE_PASS : GATE_FAIL, CAUSE_FRUITLESS, limit);
+    }
+    return make_gate_reading(moves < limit || bounds_exempt_move(state, a->service) || has_ended,
+                             moves, limit);
+}
+
+static struct gate_reading read_debts(const struct asking *a) {
+    return make_gate_reading(a->s->debt_count < DEBT_MAX, a->s->debt_count, DEBT_MAX - 1);
+}
+
+/* --- the destination --- */
+
+static bool destination_awaits_promotion(const struct asking *a) {
+    struct service_databases databases;
+    service_databases_read(a->state, a->input, a->service, a->set, &databases);
+    return service_databases_await_promotion(&databases, a->state, a->service, a->to);
+}
+
+static struct gate_reading read_target_healthy(const struct asking *a) {
+    const struct state *state = a->state;
+    if (!a->has_destination) {
+        return gate_reading_with_cause(GATE_FAIL, CAUSE_NO_DESTINATION,
+                                       majority(state->node_count));
+    }
+    if (a->purpose == FOR_TURN && a->to == move_users_region(a->s)) {
+        return not_applicable; /* the parts return even if the users' region is down */
+    }
+    struct votes votes;
+    votes_count_without(state, a->service, a->to, a->input->absent_nodes, &votes);
+    uint32_t alive = votes.up + votes.degraded + opinion_value_is_alive(votes.own);
+    bool is_alive = opinion_value_is_alive(votes_verdict(&votes));
+    bool is_healthy = is_alive || destination_passes_as_cold(state, a->service, a->to);
+    /* A region that was down must be alive for `confirm` before an automatic move may go there.
+     * Without an open window, any failover is at least that far away. */
+    bool is_unsteady = is_healthy && is_for(a, FOR_UNATTENDED) && a->s->suspect.open &&
+                       !region_is_steady(state, a->service, a->to);
+    if (is_healthy && !is_unsteady) {
+        return is_alive ? make_gate_reading(true, alive, votes.need)
+                        : gate_reading_with_cause(GATE_PASS, CAUSE_COLD, votes.need);
+    }
+    if (destination_awaits_promotion(a)) {
+        return gate_reading_with_cause(GATE_PASS, CAUSE_AWAITS_PROMOTION, votes.need);
+    }
+    return is_unsteady ? gate_reading_with_cause(GATE_FAIL, CAUSE_WAS_DOWN, votes.need)
+                       : make_gate_reading(false, alive, votes.need);
+}
+
+static struct gate_reading read_target_maintenance(const struct asking *a) {
+    return a->has_destination
+               ? make_gate_reading(!under_maintenance(a->state, a->service, a->to), 0, 0)
+               : not_applicable;
+}
+
+/* Whether `before_switch` runs a program whose failure holds the move. */
+static bool needs_program_before_switch(const struct spec_service *spec) {
+    uint32_t index = spec_find_runbook(spec, spec->before_switch);
+    if (index == NONE_INDEX) {
+        return false;
+    }
+    const struct spec_runbook *runbook = &spec->runbooks[index];
+    for (uint32_t i = 0; i < runbook->step_count; i++) {
+        if (runbook->steps[i].kind == RUN_PROGRAM &&
+            runbook->steps[i].on_failure != FAILURE_CONTINUE) {
+            return true;
         }
     }
-    return true;
+    return false;
 }
 
-/* Counts the services, other than this one, that are active in the region or are moving there. */
-static uint32_t services_at_region(const struct state *state, uint32_t service, uint32_t region) {
-    uint32_t count = 0;
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        const struct service *other = &state->services[s];
-        /* Another service that is moving to this region is counted too. The exception is a
-         * switchover that still waits for its copies to start: it is counted only once its cut-over
-         * can begin. */
-        bool moving = execution_is_disturbing(&other->execution) && other->execution.to == region &&
-                      !execution_is_preparing(&other->execution);
-        count += s != service && (moving || (other->adopted && other->active == region));
-    }
-    return count;
+/* Whether the suspected region is left as soon as its outage is confirmed. */
+static bool fails_over_by_itself(const struct asking *a) {
+    enum gate why_not[REGION_MAX];
+    struct gate_reading gates[GATE_COUNT];
+    const struct gate_question automatic = {
+        .purpose = FOR_REHEARSAL,
+        .service = a->service,
+        .to = policy_choose_destination(a->state, a->input, a->service, why_not)};
+    return gates_read(a->state, a->input, &automatic, gates) == 0;
 }
 
-bool destination_has_room(const struct state *state, uint32_t service, uint32_t region) {
-    uint32_t room = state->spec.regions[region].max_active;
-    return room == 0 || services_at_region(state, service, region) < room;
+/* Whether a switchover would probably wait in vain for the active region, and so hold up a failover
+ * that comes anyway. A switchover tells the programs of `before_switch` to hand the old store over,
+ * and to fail if they can't. Unless that region's nodes are silent, only the application may be
+ * down, and the handover saves the last writes. If no failover comes by itself, the switchover may
+ * be a script's only answer to the outage, and its programs may not need the old region. */
+static bool holds_up_failover(const struct asking *a) {
+    const struct state *state = a->state;
+    bool is_suspected_dead = a->s->suspect.open && (!errors_are_the_reason(state, a->service) ||
+                                                    errors_became_death(state, a->service));
+    return is_suspected_dead && a->to != a->s->active && region_is_silent(state, a->s->active) &&
+           needs_program_before_switch(a->spec) && fails_over_by_itself(a);
 }
 
-/* Returns true if the region passes the gate target_healthy because it is a cold standby. A cold
- * standby needs no votes, because its checks can succeed only after a move has scaled it up.
- *
- * The exception is a cold standby that the open move is leaving. The nodes still probe that region,
- * so it passes only while they see it alive. */
-bool destination_passes_as_cold(const struct state *state, uint32_t service, uint32_t region) {
-    bool is_left = capacity_is_being_left(&state->services[service], region);
-    return capacity_is_cold(state, service, region) &&
-           (!is_left || standing_is_alive(standing_of(state, service, region)));
-}
-
-bool destination_is_healthy(const struct state *state, uint32_t service, uint32_t region) {
-    return votes_say_alive(state, service, region) ||
-           destination_passes_as_cold(state, service, region);
+/* Whether the move would make the service's names invalid for validating resolvers, although the
+ * active region still serves. The rule guards Noctua's own moves against this. */
+static bool breaks_signatures(const struct asking *a) {
+    return is_for(a, FOR_FAILOVER | FOR_SWITCHOVER) && a->input->readings[a->service].cannot_sign &&
+           a->to != a->s->active && !a->s->half_moved &&
+           votes_say_alive(a->state, a->service, a->s->active);
 }
 
 bool policy_lacks_history(const struct state *state, const struct policy_input *input,
@@ -71,311 +276,134 @@ bool policy_lacks_history(const struct state *state, const struct policy_input *
     return input->fence_epochs[service] > state->services[service].epoch;
 }
 
-/* Returns the rule's choice. During a confirm window that is the committed ruling, so all nodes
- * name the same region, although only the leader has the readings. */
-static uint32_t read_choice(const struct state *state, const struct policy_input *input,
-                            uint32_t service, enum reason lacks[REGION_MAX]) {
-    const struct service *s = &state->services[service];
-    if (!s->suspect.open || s->ruling.suspect_index != s->suspect.index) {
-        struct situation situation;
-        situation_read(state, input, service, &situation);
-        return rule_choose(&situation, lacks);
+/* Without a cause, the value is the number of other services in the destination. */
+static struct gate_reading read_target_ready(const struct asking *a) {
+    const struct state *state = a->state;
+    if (!a->has_destination) {
+        return not_applicable;
     }
-    for (uint32_t r = 0; r < REGION_MAX; r++) {
-        lacks[r] = (enum reason)s->ruling.regions[r].lack;
+    if (policy_lacks_history(state, a->input, a->service)) {
+        return gate_reading_with_cause(GATE_FAIL, CAUSE_NEWER_FENCE, 0);
     }
-    return s->ruling.chosen == 0 ? NONE_INDEX : (uint32_t)__builtin_ctz(s->ruling.chosen);
+    uint32_t room = state->spec.regions[a->to].max_active;
+    uint64_t limit = room == 0 ? UINT64_MAX : room - 1;
+    uint32_t others = destination_count_others(state, a->service, a->to);
+    if (!destination_has_values(state, a->service, a->to) ||
+        !destination_has_room(state, a->service, a->to)) {
+        return make_gate_reading(false, others, limit);
+    }
+    if (a->purpose == FOR_SWITCHOVER && holds_up_failover(a)) {
+        return gate_reading_with_cause(GATE_FAIL, CAUSE_NEEDS_FAILOVER, 0);
+    }
+    bool lacks_dns = a->purpose == FOR_SWITCHOVER &&
+                     (a->input->readings[a->service].refused_regions >> a->to & 1) != 0;
+    if (lacks_dns && a->spec->policy.switchover_needs_dns) {
+        return gate_reading_with_cause(GATE_FAIL, CAUSE_LACKS_DNS, 0);
+    }
+    if (breaks_signatures(a)) {
+        return gate_reading_with_cause(GATE_FAIL, CAUSE_UNSIGNED, 0);
+    }
+    return lacks_dns ? gate_reading_with_cause(GATE_PASS, CAUSE_LACKS_DNS, limit)
+                     : make_gate_reading(true, others, limit);
 }
 
-/* Fills in `why_not` from the rule's `lacks`. Returns `to`, the rule's choice, or without a choice
- * a region that must only stay up a little longer. */
-static uint32_t complete_choice(const struct state *state, uint32_t service, uint32_t to,
-                                const enum reason lacks[REGION_MAX],
-                                enum gate why_not[REGION_MAX]) {
-    for (uint32_t r = 0; r < REGION_MAX; r++) {
-        why_not[r] = reason_gate(lacks[r]);
+/* --- the databases --- */
+
+/* Without a destination, the gates about its database fail although nothing was measured. Returns
+ * true if no standby has failed this gate either. */
+static bool is_blameless(const struct asking *a) {
+    const uint32_t of_destination = GATE_BIT(GATE_REPLICATION_LAG) | GATE_BIT(GATE_MONGO_MEMBER) |
+                                    GATE_BIT(GATE_DATABASE_TARGET);
+    const enum gate *why_not = a->question->why_not;
+    bool is = why_not != NULL && !a->has_destination && (of_destination & GATE_BIT(a->gate)) != 0;
+    for (uint32_t r = 0; is && r < a->state->spec.region_count; r++) {
+        is = why_not[r] != a->gate;
     }
-    const struct spec_service *spec = &state->spec.services[service];
-    for (uint32_t i = 0; to == NONE_INDEX && i <= spec->target_count; i++) {
-        uint32_t r = i == 0 ? spec->home : spec->targets[i - 1];
-        if (lacks[r] == REASON_RETURNED && !capacity_is_cold(state, service, r)) {
-            to = r;
-            why_not[r] = GATE_COUNT;
-        }
-    }
-    return to;
+    return is;
 }
 
-uint32_t policy_choose_destination(const struct state *state, const struct policy_input *input,
-                                   uint32_t service, enum gate why_not[REGION_MAX]) {
+static struct gate_reading read_of_databases(const struct asking *a) {
+    return is_blameless(a) ? not_applicable : a->of_databases[a->gate];
+}
+
+static struct gate_reading read_mongo_config(const struct asking *a) {
+    return mongo_is_old_side(a->s, a->set) ? gate_reading_with_cause(GATE_FAIL, CAUSE_OLD_SIDE, 1)
+                                           : read_of_databases(a);
+}
+
+static struct gate_reading read_database_source(const struct asking *a) {
+    return a->purpose == FOR_SWITCHOVER
+               ? database_read_source_gate(a->state, a->service, a->findings)
+               : not_applicable;
+}
+
+/* --- all gates --- */
+
+static struct gate_reading (*const functions[GATE_COUNT])(const struct asking *) = {
+#define X(name, function, ...) [GATE_##name] = (function),
+#include "core/gates.def"
+#undef X
+};
+
+static struct gate_reading read_gate(const struct asking *a) {
+    const struct gate_row *row = &gate_rows[a->gate];
+    if (!state_has(a->state, row->feature)) {
+        return (struct gate_reading){0}; /* the codec leaves this out of an entry */
+    }
+    struct gate_reading reading = functions[a->gate](a);
+    if (reading.result == GATE_PASS && !gate_applies(a->gate, &reading)) {
+        reading.age_limit_ms = UINT64_MAX; /* only zeros would mean that it wasn't recorded */
+    }
+    bool is_skipped = (a->question->skip & GATE_BIT(a->gate)) != 0;
+    if (!is_for(a, row->purposes)) {
+        reading.result = GATE_NOT_APPLICABLE;
+    } else if (reading.result == GATE_FAIL && is_skipped &&
+               gate_yields_to_skip(a->gate, &reading)) {
+        reading.result = GATE_SKIPPED;
+    }
+    return reading;
+}
+
+uint32_t gates_read(const struct state *state, const struct policy_input *input,
+                    const struct gate_question *question, struct gate_reading gates[GATE_COUNT]) {
+    uint32_t service = question->service;
     assert(service < SERVICE_MAX);
-    enum reason lacks[REGION_MAX];
-    uint32_t to = read_choice(state, input, service, lacks);
-    return complete_choice(state, service, to, lacks, why_not);
+    assert(__builtin_popcount(question->purpose) == 1);
+    struct mongo_view merged;
+    if (question->set == NULL) {
+        policy_merge_set_view(state, input, service, &merged);
+    }
+    struct asking a = {.state = state,
+                       .input = input,
+                       .question = question,
+                       .purpose = question->purpose,
+                       .service = service,
+                       .to = question->to,
+                       .has_destination = question->to < state->spec.region_count,
+                       .s = &state->services[service],
+                       .spec = &state->spec.services[service],
+                       .evidence = question->evidence != NULL
+                                       ? *question->evidence
+                                       : gates_cite_evidence(state, input, service),
+                       .set = question->set != NULL ? question->set : &merged};
+    if (a.s->active < state->spec.region_count) {
+        votes_count_without(state, service, a.s->active, input->absent_nodes, &a.of_active);
+    }
+    database_find(state, input, service, a.to, a.findings);
+    mongo_read_gates(&a.spec->mongo, a.set, a.to, a.of_databases);
+    database_read_gates(state, service, a.to, a.findings, a.of_databases);
+    for (a.gate = 0; a.gate < GATE_COUNT; a.gate++) {
+        gates[a.gate] = read_gate(&a);
+    }
+    return gates_failing(gates);
 }
 
-uint32_t policy_choose_standby(const struct state *state, const struct policy_input *input,
-                               uint32_t service, enum gate why_not[REGION_MAX]) {
-    assert(service < SERVICE_MAX);
-    const struct service *s = &state->services[service];
-    if (move_users_region(s) == s->active) {
-        return policy_choose_destination(state, input, service, why_not);
-    }
-    struct situation situation;
-    enum reason lacks[REGION_MAX];
-    situation_read_without_move(state, input, service, &situation);
-    uint32_t to = rule_choose(&situation, lacks);
-    return complete_choice(state, service, to, lacks, why_not);
-}
-
-static struct gate_reading make_gate_reading(bool pass, uint64_t value, uint64_t limit) {
-    return (struct gate_reading){
-        .result = pass ? GATE_PASS : GATE_FAIL, .value = value, .limit = limit};
-}
-
-static struct gate_reading read_cooldown(const struct state *state, uint32_t service) {
-    uint64_t end_ms = service_last_move_ms(state, service);
-    uint64_t limit_ms = state->spec.services[service].policy.cooldown_ms;
-    if (end_ms == 0) {
-        return make_gate_reading(true, UINT64_MAX, limit_ms);
-    }
-    uint64_t since_ms = state->time_ms > end_ms ? state->time_ms - end_ms : 0;
-    return make_gate_reading(since_ms >= limit_ms || bounds_exempt_move(state, service), since_ms,
-                             limit_ms);
-}
-
-uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service) {
-    uint64_t end_ms = service_last_move_ms(state, service);
-    return end_ms == 0 ? 0 : end_ms + state->spec.services[service].policy.cooldown_ms;
-}
-
-/* At most `limit` moves are allowed within `window_ms`. Returns the earliest time at which that
- * rule allows another move. times_ms lists the times of the recent moves. Returns 0 if fewer than
- * `limit` moves are listed. */
-static uint64_t limit_reached_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX], uint32_t limit,
-                                       uint64_t window_ms) {
-    uint64_t end_ms = 0;
-    for (uint32_t i = 0; i < RECENT_MOVE_MAX; i++) {
-        uint32_t younger = 0;
-        for (uint32_t j = 0; j < RECENT_MOVE_MAX; j++) {
-            younger += times_ms[j] >= times_ms[i];
-        }
-        if (times_ms[i] != 0 && younger >= limit && times_ms[i] + window_ms > end_ms) {
-            end_ms = times_ms[i] + window_ms;
-        }
-    }
-    return end_ms;
-}
-
-uint64_t policy_flapping_end_ms(const struct state *state, uint32_t service) {
-    const struct service *s = &state->services[service];
-    const struct spec_policy *policy = &state->spec.services[service].policy;
-    uint64_t moves_ms =
-        limit_reached_until_ms(s->recent_move_ms, policy->max_moves, policy->max_moves_window_ms);
-    uint64_t fruitless_ms = bounds_fruitless_end_ms(state, service);
-    return moves_ms > fruitless_ms ? moves_ms : fruitless_ms;
-}
-
-static struct gate_reading read_flapping(const struct state *state, uint32_t service) {
-    uint32_t moves = service_recent_moves(state, service);
-    uint32_t limit = state->spec.services[service].policy.max_moves;
-    if (state->time_ms < bounds_fruitless_end_ms(state, service)) {
-        return make_gate_reading(false, GATE_FLAPPING_FRUITLESS, limit);
-    }
-    return make_gate_reading(moves < limit || bounds_exempt_move(state, service), moves, limit);
-}
-
-/* Evaluates the gate `clock`. The gate's value is the larger of two durations: how far the clocks
- * of a majority of the nodes differ from each other, and how far this leader's clock differs from
- * those clocks. */
-static struct gate_reading read_clock(const struct state *state, const struct policy_input *input) {
-    struct clocks clocks;
-    clocks_read(state, input, &clocks);
-    uint64_t own_ms = clocks.wall_ms > input->wall_ms ? clocks.wall_ms - input->wall_ms
-                                                      : input->wall_ms - clocks.wall_ms;
-    uint64_t off_ms = own_ms > clocks.spread_ms ? own_ms : clocks.spread_ms;
-    return make_gate_reading(off_ms <= CLOCK_SPREAD_MAX_MS, off_ms, CLOCK_SPREAD_MAX_MS);
-}
-
-/* Reads the gates target_healthy, target_maintenance and target_ready. `to` may be NONE_INDEX. */
-static void read_destination_gates(const struct state *state, const struct policy_input *input,
-                                   uint32_t service, uint32_t to,
-                                   struct gate_reading gates[GATE_COUNT]) {
-    struct votes votes;
-    if (to >= state->spec.region_count) {
-        gates[GATE_TARGET_HEALTHY] =
-            make_gate_reading(false, GATE_TARGET_IS_NONE, majority(state->node_count));
-        gates[GATE_TARGET_MAINTENANCE].result = GATE_NOT_APPLICABLE;
-        gates[GATE_TARGET_READY].result = GATE_NOT_APPLICABLE;
-        return;
-    }
-    votes_count_without(state, service, to, input->absent_nodes, &votes);
-    enum opinion_value verdict = votes_verdict(&votes);
-    uint32_t alive =
-        votes.up + votes.degraded + (votes.own == OPINION_UP || votes.own == OPINION_DEGRADED);
-    gates[GATE_TARGET_HEALTHY] =
-        make_gate_reading(verdict == OPINION_UP || verdict == OPINION_DEGRADED, alive, votes.need);
-    if (gates[GATE_TARGET_HEALTHY].result == GATE_FAIL &&
-        destination_passes_as_cold(state, service, to)) {
-        gates[GATE_TARGET_HEALTHY] = make_gate_reading(true, GATE_TARGET_IS_COLD, votes.need);
-    }
-    gates[GATE_TARGET_MAINTENANCE] =
-        make_gate_reading(!under_maintenance(state, service, to), 0, 0);
-    uint32_t room = state->spec.regions[to].max_active;
-    bool ready =
-        destination_has_values(state, service, to) && destination_has_room(state, service, to);
-    gates[GATE_TARGET_READY] = make_gate_reading(ready, services_at_region(state, service, to),
-                                                 room == 0 ? UINT64_MAX : room - 1);
-    if (policy_lacks_history(state, input, service)) {
-        gates[GATE_TARGET_READY] = make_gate_reading(false, GATE_TARGET_IS_NEWER, 0);
-    }
-}
-
-/* `to` may be NONE_INDEX. */
-static bool destination_awaits_promotion(const struct state *state,
-                                         const struct policy_input *input, uint32_t service,
-                                         uint32_t to, const struct mongo_view *view) {
-    if (to >= state->spec.region_count) {
-        return false;
-    }
-    struct service_databases databases;
-    service_databases_read(state, input, service, view, &databases);
-    return service_databases_await_promotion(&databases, state, service, to);
-}
-
-/* Evaluates the gates `verdict`, `confirmed` and `observers`, and stores the results in `gates`. */
-static void read_verdict_gates(const struct state *state, const struct policy_input *input,
-                               uint32_t service, struct gate_reading gates[GATE_COUNT]) {
-    struct citations citations;
-    struct votes votes;
-    uint32_t active = state->services[service].active;
-    policy_cite(state, input, service, &citations);
-    uint64_t confirm_ms = steady_confirm_ms(state, service);
-    if (active >= state->spec.region_count) {
-        gates[GATE_VERDICT] = make_gate_reading(false, 0, 0);
-        gates[GATE_CONFIRMED] = make_gate_reading(false, 0, confirm_ms);
-        gates[GATE_OBSERVERS] = make_gate_reading(false, 0, 0);
-        return;
-    }
-    votes_count_without(state, service, active, input->absent_nodes, &votes);
-    bool open = state->services[service].suspect.open;
-    uint32_t down = open ? citations.votes : votes.down;
-    bool has_enough_regions = votes.regions >= VERDICT_REGIONS_MIN;
-    gates[GATE_VERDICT] =
-        make_gate_reading(open && has_enough_regions && down >= votes.need, down, votes.need);
-    gates[GATE_CONFIRMED] = make_gate_reading(open && citations.majority_age_ms >= confirm_ms,
-                                              citations.majority_age_ms, confirm_ms);
-    uint32_t observers = votes.up + votes.degraded + votes.down;
-    gates[GATE_OBSERVERS] =
-        make_gate_reading(has_enough_regions && observers >= votes.need, observers,
-                          has_enough_regions ? votes.need : VERDICT_REGIONS_MIN);
-}
-
-uint32_t policy_read_gates(const struct state *state, const struct policy_input *input,
-                           uint32_t service, uint32_t to, bool automatic, uint32_t skip,
-                           const struct mongo_view *view, struct gate_reading gates[GATE_COUNT]) {
-    assert(service < SERVICE_MAX);
-    assert(gates != NULL);
-    const struct service *s = &state->services[service];
-    const struct spec_service *spec = &state->spec.services[service];
-    memset(gates, 0, GATE_COUNT * sizeof gates[0]);
-    bool approved = s->suspect.approved && s->suspect.approved_to == to;
-    gates[GATE_MODE] = make_gate_reading(
-        spec->mode == MODE_AUTO || (spec->mode == MODE_ADVISE && approved), spec->mode, MODE_AUTO);
-    /* NOLINTBEGIN(bugprone-swapped-arguments): these gates record a flag as their number */
-    gates[GATE_AUTOMATION] = make_gate_reading(!state->halted, state->halted, 0);
-    bool paused = state_override(state, OVERRIDE_PAUSE, s->name, NULL) != NULL;
-    gates[GATE_PAUSED] = make_gate_reading(!paused, paused, 0);
-    bool vetoed = state_override(state, OVERRIDE_VETO, s->name, NULL) != NULL ||
-                  (automatic && s->suspect.rejected);
-    gates[GATE_VETOED] = make_gate_reading(!vetoed, vetoed, 0);
-    read_verdict_gates(state, input, service, gates);
-    bool open = move_holds_failover(s, automatic);
-    gates[GATE_IN_PROGRESS] =
-        make_gate_reading(!open && !(automatic && move_needs_person(s)), open, 0);
-    /* NOLINTEND(bugprone-swapped-arguments) */
-    gates[GATE_COOLDOWN] = read_cooldown(state, service);
-    gates[GATE_FLAPPING] = read_flapping(state, service);
-    read_destination_gates(state, input, service, to, gates);
-    /* A region that was recently down must be alive for the time `confirm` before an automatic move
-     * may go there. Apply this rule only while a confirm window is open. Without an open window,
-     * any failover is at least `confirm` away, so the destination has time to meet the rule. */
-    if (automatic && s->suspect.open && gates[GATE_TARGET_HEALTHY].result == GATE_PASS &&
-        !region_is_steady(state, service, to)) {
-        gates[GATE_TARGET_HEALTHY].result = GATE_FAIL;
-        gates[GATE_TARGET_HEALTHY].value = GATE_TARGET_WAS_DOWN;
-    }
-    struct mongo_view seen;
-    if (view == NULL) {
-        policy_merge_set_view(state, input, service, &seen);
-        view = &seen;
-    }
-    if (gates[GATE_TARGET_HEALTHY].result == GATE_FAIL &&
-        destination_awaits_promotion(state, input, service, to, view)) {
-        gates[GATE_TARGET_HEALTHY].result = GATE_PASS;
-        gates[GATE_TARGET_HEALTHY].value = GATE_TARGET_AWAITS_PROMOTION;
-    }
-    struct database_finding findings[DATABASE_MAX];
-    database_find(state, input, service, to, findings);
-    mongo_read_gates(&spec->mongo, view, to, gates);
-    database_read_gates(state, service, to, findings, gates);
-    if (mongo_is_old_side(s, view)) {
-        gates[GATE_MONGO_CONFIG] = make_gate_reading(false, GATE_CONFIG_OF_OLD_SIDE, 1);
-        /* The nodes see the "old side": the members that a forced reconfiguration left out, running
-         * as a separate replica set. No step may change that set, so a person can't skip this
-         * gate. */
-        skip &= ~GATE_BIT(GATE_MONGO_CONFIG);
-    }
-    gates[GATE_DEBTS] = make_gate_reading(s->debt_count < DEBT_MAX, s->debt_count, DEBT_MAX - 1);
-    gates[GATE_CLOCK] = read_clock(state, input);
-    if (policy_lacks_history(state, input, service)) {
-        /* The fences at the targets have a later epoch than the group knows. A person can't skip
-         * this gate, because the targets would refuse the move's requests, and the service would
-         * end up half-moved. */
-        skip &= ~GATE_BIT(GATE_TARGET_READY);
-    }
-    uint32_t failing = 0;
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        if (!automatic && !gate_is_manual((enum gate)gate)) {
-            gates[gate].result = GATE_NOT_APPLICABLE;
-        }
-        if (gates[gate].result == GATE_FAIL && (skip & GATE_BIT(gate)) != 0 &&
-            gate_is_skippable((enum gate)gate)) {
-            gates[gate].result = GATE_SKIPPED;
-        }
-        failing |= gates[gate].result == GATE_FAIL ? GATE_BIT(gate) : 0;
-    }
-    return failing;
-}
-
-/* Evaluates the gates for turning the open move to the region `to`. A turn has the same gates as a
- * person's move, except the gate in_progress. Returns the gate that blocks the turn, or GATE_COUNT
- * if none does. If the service's mode and another gate both block it, the other gate is
- * returned. */
 enum gate policy_read_turn_gates(const struct state *state, const struct policy_input *input,
                                  uint32_t service, uint32_t to,
                                  struct gate_reading gates[GATE_COUNT]) {
+    const struct gate_question turn = {.purpose = FOR_TURN, .service = service, .to = to};
     enum gate first = move_turn_gate(state, service, to);
-    uint32_t failing = policy_read_gates(state, input, service, to, false, 0, NULL, gates);
-    gates[GATE_IN_PROGRESS] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
-    failing &= ~GATE_BIT(GATE_IN_PROGRESS);
-    const struct service *s = &state->services[service];
-    if (to == move_users_region(s)) {
-        /* The parts return even if the users' region is down. */
-        gates[GATE_TARGET_HEALTHY] = (struct gate_reading){.result = GATE_NOT_APPLICABLE};
-        failing &= ~GATE_BIT(GATE_TARGET_HEALTHY);
-    }
+    uint32_t failing = gates_read(state, input, &turn, gates);
     bool is_open = first == GATE_COUNT || first == GATE_MODE;
     return is_open && failing != 0 ? (enum gate)__builtin_ctz(failing) : first;
-}
-
-enum gate policy_choose_turn(const struct state *state, const struct policy_input *input,
-                             uint32_t service, uint32_t *ret_to,
-                             struct gate_reading gates[GATE_COUNT]) {
-    const struct service *s = &state->services[service];
-    *ret_to = move_turn_destination(state, service);
-    memset(gates, 0, GATE_COUNT * sizeof gates[0]);
-    return *ret_to == NONE_INDEX || move_turn_only_ends(s, *ret_to)
-               ? GATE_COUNT
-               : policy_read_turn_gates(state, input, service, *ret_to, gates);
 }

@@ -14,6 +14,7 @@
 #include "core/clocks.h"
 #include "core/early_raise.h"
 #include "core/errors.h"
+#include "core/gates.h"
 #include "core/move.h"
 #include "core/repair.h"
 #include "core/rule.h"
@@ -398,7 +399,8 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
     enum gate why_not[REGION_MAX];
     policy_cite(state, r->input, s, &citations);
     uint32_t to = policy_choose_destination(state, r->input, s, why_not);
-    uint32_t failing = policy_read_gates(state, r->input, s, to, true, 0, NULL, gates);
+    const struct gate_question question = {.purpose = FOR_AUTOMATIC, .service = s, .to = to};
+    uint32_t failing = gates_read(state, r->input, &question, gates);
     const uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
     uint32_t others = failing & ~evidence;
     if (!window_is_about_to_end(state, s, &citations)) {
@@ -411,7 +413,7 @@ static void propose_in_window(struct policy_round *r, uint32_t s) {
         return;
     }
     if (others == GATE_BIT(GATE_TARGET_HEALTHY) &&
-        gates[GATE_TARGET_HEALTHY].value == GATE_TARGET_WAS_DOWN) {
+        gate_cause(GATE_TARGET_HEALTHY, &gates[GATE_TARGET_HEALTHY]) == CAUSE_WAS_DOWN) {
         /* The only obstacle is that the destination was down until recently. That gate will pass by
          * itself within `confirm`, so don't propose a note that would call for a person. */
         return;

@@ -158,3 +158,35 @@ uint32_t service_recent_moves(const struct state *state, uint32_t service) {
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service) {
     return count_within(state->services[service].unsuspect_ms, FLAP_WINDOW_MS, state->time_ms);
 }
+
+uint64_t policy_cooldown_end_ms(const struct state *state, uint32_t service) {
+    uint64_t end_ms = service_last_move_ms(state, service);
+    return end_ms == 0 ? 0 : end_ms + state->spec.services[service].policy.cooldown_ms;
+}
+
+/* At most `limit` moves are allowed within `window_ms`. Returns the earliest time at which that
+ * rule allows another move. times_ms lists the times of the recent moves. Returns 0 if fewer than
+ * `limit` moves are listed. */
+static uint64_t limit_reached_until_ms(const uint64_t times_ms[RECENT_MOVE_MAX], uint32_t limit,
+                                       uint64_t window_ms) {
+    uint64_t end_ms = 0;
+    for (uint32_t i = 0; i < RECENT_MOVE_MAX; i++) {
+        uint32_t younger = 0;
+        for (uint32_t j = 0; j < RECENT_MOVE_MAX; j++) {
+            younger += times_ms[j] >= times_ms[i];
+        }
+        if (times_ms[i] != 0 && younger >= limit && times_ms[i] + window_ms > end_ms) {
+            end_ms = times_ms[i] + window_ms;
+        }
+    }
+    return end_ms;
+}
+
+uint64_t policy_flapping_end_ms(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    const struct spec_policy *policy = &state->spec.services[service].policy;
+    uint64_t moves_ms =
+        limit_reached_until_ms(s->recent_move_ms, policy->max_moves, policy->max_moves_window_ms);
+    uint64_t fruitless_ms = bounds_fruitless_end_ms(state, service);
+    return moves_ms > fruitless_ms ? moves_ms : fruitless_ms;
+}

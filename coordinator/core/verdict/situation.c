@@ -483,7 +483,8 @@ static void read_move(const struct reading *r, struct situation *is) {
     move->is_by_person = !execution->automatic && !text_equal(execution->actor, WORDS_SCHEDULE);
     move->was_previewed = move->is_by_person && !r->is_step_of_run;
     move->is_paused = state_override(r->state, OVERRIDE_PAUSE, r->s->name, NULL) != NULL;
-    move->was_warned_of_dns = execution->gates[GATE_TARGET_READY].value == GATE_TARGET_LACKS_DNS;
+    move->was_warned_of_dns =
+        gate_cause(GATE_TARGET_READY, &execution->gates[GATE_TARGET_READY]) == CAUSE_LACKS_DNS;
     move->has_cut_over = move_has_cut_over(execution);
     move->has_promoted = r->s->promoted_away || (r->s->active != is->users && is->promotes) ||
                          (execution->to != is->users && move_has_promoted(execution));

@@ -406,7 +406,7 @@ static void render_suspicions(const struct facts *facts, struct buffer *out) {
         }
         preview_automatic(facts, s, &preview);
         for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-            if (preview.gates[gate].result != GATE_NOT_APPLICABLE) {
+            if (gate_applies((enum gate)gate, &preview.gates[gate])) {
                 buffer_append_format(out, "noctua_gate{service=\"%s\",gate=\"%s\"} %d\n",
                                      state->services[s].name, gate_word((enum gate)gate),
                                      preview.gates[gate].result != GATE_FAIL);

@@ -50,14 +50,6 @@ static const struct move *find_last_would_have(const struct state *state, const 
     return NULL;
 }
 
-static uint32_t failing_gates(const struct gate_reading gates[GATE_COUNT]) {
-    uint32_t failing = 0;
-    for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
-        failing |= gates[gate].result == GATE_FAIL ? GATE_BIT(gate) : 0;
-    }
-    return failing;
-}
-
 static void init_story(struct story *story, const struct facts *facts, uint32_t service,
                        const struct move_preview *asked) {
     const struct service *s = &facts->state->services[service];
@@ -83,7 +75,7 @@ static void init_story(struct story *story, const struct facts *facts, uint32_t 
     story->gates = story->of_execution         ? s->execution.gates
                    : story->would_have != NULL ? story->would_have->gates
                                                : story->move->gates;
-    story->failing = failing_gates(story->gates);
+    story->failing = gates_failing(story->gates);
 }
 
 /* Returns a headline such as "REFUSED: paused and cooldown fail (7 of 9 gates pass)". */

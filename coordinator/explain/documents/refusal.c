@@ -80,7 +80,8 @@ void document_append_choices_of_refusal(const struct facts *facts, const struct 
     const struct service *s = &facts->state->services[asked->service];
     bool moves = execution_kind_moves(asked->kind);
     const struct gate_reading *ready = &asked->gates[GATE_TARGET_READY];
-    uint64_t unready = ready->result == GATE_FAIL ? ready->value : 0;
+    enum gate_cause unready =
+        ready->result == GATE_FAIL ? gate_cause(GATE_TARGET_READY, ready) : CAUSE_NONE;
     offer_ends(facts, asked, choices);
     if ((asked->failing & GATE_BIT(GATE_IN_PROGRESS)) != 0 && execution_is_open(&s->execution)) {
         document_offer(choices, "repeat the command when the open operation has ended",
@@ -107,10 +108,10 @@ void document_append_choices_of_refusal(const struct facts *facts, const struct 
                        "the new region looks down, so --skip target_healthy helps only if its "
                        "checks are wrong; what they got",
                        ADVICE(status, s->name));
-    } else if (unready == GATE_TARGET_LACKS_DNS || unready == GATE_TARGET_UNSIGNED) {
+    } else if (unready == CAUSE_LACKS_DNS || unready == CAUSE_UNSIGNED) {
         document_offer(choices, "users couldn't follow the move; to see why DNS can't be changed",
                        ADVICE(ready, s->name));
-    } else if (unready == GATE_TARGET_NEEDS_FAILOVER) {
+    } else if (unready == CAUSE_NEEDS_FAILOVER) {
         (void)document_offer_skipping(facts, asked, EXECUTION_FAILOVER,
                                       "in a switchover, before_switch needs the old region",
                                       choices);

@@ -92,7 +92,7 @@ json_t *document_capacities(const struct facts *facts, uint32_t service) {
 static bool has_not_warmed_up(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
-    if (execution->gates[GATE_TARGET_HEALTHY].value != GATE_TARGET_IS_COLD ||
+    if (gate_cause(GATE_TARGET_HEALTHY, &execution->gates[GATE_TARGET_HEALTHY]) != CAUSE_COLD ||
         !execution_kind_moves(execution->kind) || s->active != execution->to) {
         return false;
     }

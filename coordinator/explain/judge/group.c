@@ -6,6 +6,7 @@
 #include <assert.h>
 
 #include "base/text.h"
+#include "core/gates.h"
 #include "core/move.h"
 #include "explain/words.h"
 
@@ -17,8 +18,10 @@ const struct policy_input *facts_policy_input(const struct facts *facts,
     if (facts->policy != NULL) {
         return facts->policy;
     }
-    *own_input = (struct policy_input){
-        .now_ms = facts->now_ms, .wall_ms = facts->wall_ms, .term = facts->term};
+    *own_input = (struct policy_input){.now_ms = facts->now_ms,
+                                       .wall_ms = facts->wall_ms,
+                                       .term = facts->term,
+                                       .lacks_clocks = true};
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (text_equal(facts->state->nodes[n].name, facts->node)) {
             own_input->reports[n] = facts->own_report;
@@ -112,9 +115,7 @@ uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service) {
         return UINT64_MAX;
     }
     if (facts->policy != NULL) {
-        struct gate_reading gates[GATE_COUNT];
-        (void)policy_read_gates(state, facts->policy, service, NONE_INDEX, true, 0, NULL, gates);
-        return gates[GATE_CONFIRMED].value;
+        return gates_cite_evidence(state, facts->policy, service).age_ms;
     }
     const struct report *own = facts->own_report;
     if (own == NULL) {

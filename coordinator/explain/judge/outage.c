@@ -422,7 +422,7 @@ static void say_failing_gate(struct reasons *reasons, enum gate gate) {
         break;
     case GATE_FLAPPING:
         say_gate_closed_until(reasons, gate, policy_flapping_end_ms(state, service));
-        if (reasons->move.gates[gate].value == GATE_FLAPPING_FRUITLESS) {
+        if (gate_cause(gate, &reasons->move.gates[gate]) == CAUSE_FRUITLESS) {
             concern_say(reasons->text, ", because two cut-overs were given up");
         }
         break;

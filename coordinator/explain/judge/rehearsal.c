@@ -1,6 +1,6 @@
 /* Predicts what would happen if a service's active region died now (see explain/rehearsal.h). It
  * builds the input that a leader in another region would then have, and passes it to the same
- * functions of core/policy.h that evaluate the gates and make the plan of a real failover. */
+ * functions of core that evaluate the gates and make the plan of a real failover. */
 #include "explain/rehearsal.h"
 
 #include <assert.h>
@@ -10,6 +10,7 @@
 #include "explain/reach.h"
 #include "base/text.h"
 #include "core/clocks.h"
+#include "core/gates.h"
 #include "explain/replica_set.h"
 #include "explain/words.h"
 
@@ -151,33 +152,14 @@ static uint32_t gates_failing_by_layout(const struct mongo_facts *set, uint32_t 
     return set_stalls_without(set, lost) ? GATE_BIT(GATE_MONGO_DATA) : 0;
 }
 
-/* Sets the gate's result to `result`, which is "pass" or "not applicable", and removes the gate
- * from the failing gates. */
-static void overrule_gate(struct rehearsal *rehearsal, enum gate gate, enum gate_result result) {
-    rehearsal->gates[gate].result = result;
-    rehearsal->failing &= ~GATE_BIT(gate);
-}
-
-/* Lets the gates `cooldown` and `flapping` pass if their waiting times are over by the nodes' wall
- * clocks. These gates normally use the committed time, which doesn't advance while the group is
- * idle, so they could fail here for no real reason. In a real outage, the suspicion would bring the
- * committed time up to date. */
-static void let_time_pass(const struct facts *facts, uint32_t service,
-                          struct rehearsal *rehearsal) {
-    const struct state *state = facts->state;
+/* Returns the time that the suspicion would commit in a real outage. Committed time doesn't advance
+ * while the group is idle, so `cooldown` and `flapping` could otherwise fail for no real reason. */
+static uint64_t find_present_ms(const struct facts *facts) {
     struct clocks clocks = {.wall_ms = facts->wall_ms};
     if (facts->policy != NULL) {
-        clocks_read(state, facts->policy, &clocks);
+        clocks_read(facts->state, facts->policy, &clocks);
     }
-    uint64_t now_ms = clocks.wall_ms > state->time_ms ? clocks.wall_ms : state->time_ms;
-    rehearsal->cooldown_end_ms = policy_cooldown_end_ms(state, service);
-    rehearsal->flapping_end_ms = policy_flapping_end_ms(state, service);
-    if (rehearsal->cooldown_end_ms <= now_ms) {
-        overrule_gate(rehearsal, GATE_COOLDOWN, GATE_PASS);
-    }
-    if (rehearsal->flapping_end_ms <= now_ms) {
-        overrule_gate(rehearsal, GATE_FLAPPING, GATE_PASS);
-    }
+    return clocks.wall_ms > facts->state->time_ms ? clocks.wall_ms : facts->state->time_ms;
 }
 
 /* Simulates the failover on the assumption that the node `leader` is elected, and fills in the
@@ -189,20 +171,16 @@ static void rehearse_under(const struct facts *facts, uint32_t service, uint32_t
     enum gate why_not[REGION_MAX];
     ret->heard = leader == NONE_INDEX ? 0 : heard_by(facts, ret->survivors, leader);
     build_leader_input(facts, leader, ret->heard | find_survivors(facts, ret->lost, true), &input);
+    input.lacks_clocks = input.lacks_clocks || ret->leaders == 0; /* no quorum would survive */
     view_without_region(facts, &input, service, ret->lost, &ret->mongo);
     ret->to = to != NONE_INDEX ? to : policy_choose_standby(state, &input, service, why_not);
     ret->cut_off_members = silence_cut_off_voters(&ret->mongo, ret->to);
-    ret->failing =
-        policy_read_gates(state, &input, service, ret->to, true, 0, &ret->mongo, ret->gates);
-    overrule_gate(ret, GATE_VERDICT, GATE_NOT_APPLICABLE);
-    overrule_gate(ret, GATE_CONFIRMED, GATE_NOT_APPLICABLE);
-    if (facts->policy == NULL || ret->leaders == 0) {
-        /* Ignore the gate `clock`, because it needs the clocks of a majority of the nodes. Either
-         * this node is a follower, which doesn't know the other clocks, or no quorum would
-         * survive. */
-        overrule_gate(ret, GATE_CLOCK, GATE_NOT_APPLICABLE);
-    }
-    let_time_pass(facts, service, ret);
+    const struct gate_question question = {.purpose = FOR_REHEARSAL,
+                                           .service = service,
+                                           .to = ret->to,
+                                           .set = &ret->mongo,
+                                           .time_ms = find_present_ms(facts)};
+    ret->failing = gates_read(state, &input, &question, ret->gates);
     ret->lacks_reach = leader != NONE_INDEX && ret->to != NONE_INDEX &&
                        has_bit(reach_unable_nodes(facts, service, ret->to), leader);
     ret->by_layout = ret->failing & gates_failing_by_layout(&ret->mongo.facts, ret->lost);
@@ -249,6 +227,8 @@ void rehearse(const struct facts *facts, uint32_t service, uint32_t to, struct r
     assert(service < facts->state->spec.service_count);
     memset(ret, 0, sizeof *ret);
     ret->lost = facts->state->services[service].active;
+    ret->cooldown_end_ms = policy_cooldown_end_ms(facts->state, service);
+    ret->flapping_end_ms = policy_flapping_end_ms(facts->state, service);
     ret->survivors = find_survivors(facts, ret->lost, false);
     ret->quorum = facts_quorum(facts, NONE_INDEX).need;
     for (uint32_t n = 0; n < facts->state->node_count; n++) {

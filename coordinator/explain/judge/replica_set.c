@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "base/text.h"
+#include "core/gates.h"
 #include "core/mongo_login.h"
 #include "core/mongo_count.h"
 #include "config/mongo_uri.h"
@@ -23,8 +24,8 @@ uint64_t facts_lag_ms(const struct facts *facts, uint32_t service, uint32_t to) 
     if ((!spec_promotes(&spec->mongo) && spec->database_count == 0) || to == NONE_INDEX) {
         return UINT64_MAX;
     }
-    (void)policy_read_gates(facts->state, facts_policy_input(facts, &own), service, to, false, 0,
-                            NULL, gates);
+    const struct gate_question question = {.purpose = FOR_FAILOVER, .service = service, .to = to};
+    (void)gates_read(facts->state, facts_policy_input(facts, &own), &question, gates);
     return gates[GATE_REPLICATION_LAG].value;
 }
 

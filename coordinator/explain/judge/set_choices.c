@@ -11,6 +11,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "core/gates.h"
 #include "core/debts.h"
 #include "explain/concern.h"
 #include "explain/document_memory.h"
@@ -118,11 +119,12 @@ static void read_region_gates(const struct stuck *stuck, uint32_t region, struct
     const struct gate_reading *election = &gates[GATE_MONGO_ELECTION];
     view.dead = majority_is_lost(stuck) && may_be_declared(stuck) ? stuck->silent : 0;
     mongo_judge(&stuck->spec->mongo, &view, region, &ret->verdict);
-    ret->failing =
-        policy_read_gates(stuck->facts->state, facts_policy_input(stuck->facts, &nothing),
-                          stuck->service, region, false, 0, &view, gates);
+    const struct gate_question question = {
+        .purpose = FOR_FAILOVER, .service = stuck->service, .to = region, .set = &view};
+    ret->failing = gates_read(stuck->facts->state, facts_policy_input(stuck->facts, &nothing),
+                              &question, gates) &
+                   ~GATE_BIT(GATE_MONGO_ELECTION);
     ret->early_ms = election->result == GATE_FAIL ? election->limit - election->value : 0;
-    ret->failing &= ~GATE_BIT(GATE_MONGO_ELECTION);
 }
 
 /* Takes a bit mask of gates, and returns only those that a person can't skip with --skip. */

@@ -160,7 +160,7 @@ static void add_gate(struct ready *ready, const struct move_preview *today, enum
         GATE_BIT(GATE_COOLDOWN) | GATE_BIT(GATE_FLAPPING) | rehearsal->by_layout;
     char value[GATE_TEXT_SIZE];
     char limit[GATE_TEXT_SIZE];
-    if (reading->result == GATE_NOT_APPLICABLE) {
+    if (!gate_applies(gate, reading)) {
         return;
     }
     document_gate_value(gate, reading, value);

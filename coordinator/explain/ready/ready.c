@@ -15,6 +15,7 @@
 #include <string.h>
 
 #include "base/text.h"
+#include "core/order.h"
 #include "explain/backups.h"
 #include "explain/checks.h"
 #include "explain/concern.h"
@@ -227,7 +228,7 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
                                         : preview_choose_standby(facts, service, why_not);
     }
     if (to == NONE_INDEX) {
-        to = preview_first_standby(facts->state, service);
+        to = order_first_standby(facts->state, service);
     }
     /* A zone that can't sign closes a gate only while the active region serves. */
     struct facts without_dns = *facts;

@@ -40,49 +40,29 @@ static void aged_text(enum gate gate, uint64_t amount, uint64_t age_ms, const ch
 /* Some gates show their value as words, such as "on" or "halted". Returns those words, or NULL if
  * the gate shows a number or a duration. */
 static const char *gate_value_words(enum gate gate, const struct gate_reading *reading) {
-    uint64_t value = reading->value;
+    const struct gate_row *row = &gate_rows[gate];
+    enum gate_cause cause = gate_cause(gate, reading);
     bool passes = reading->result == GATE_PASS;
+    if (gate == GATE_MODE) {
+        return reading->value == MODE_ADVISE && passes
+                   ? "advise, approved"
+                   : mode_text((enum service_mode)reading->value);
+    }
+    if (passes && row->wanted != NULL) {
+        return row->wanted;
+    }
+    if (cause != CAUSE_NONE) {
+        return gate_cause_text(cause);
+    }
     switch (gate) {
-    case GATE_MODE:
-        return value == MODE_ADVISE && passes ? "advise, approved"
-                                              : mode_text((enum service_mode)value);
-    case GATE_AUTOMATION:
-        return value == 0 ? "on" : "halted";
-    case GATE_PAUSED:
-    case GATE_VETOED:
-        return value == 0 ? "no" : "yes";
-    case GATE_TARGET_MAINTENANCE:
-        return passes ? "no" : "yes";
-    case GATE_FLAPPING:
-        return value == GATE_FLAPPING_FRUITLESS ? "2 cut-overs given up" : NULL;
     case GATE_IN_PROGRESS:
-        return value != 0 ? "one is open" : passes ? "none" : "half-moved";
+        return reading->value == 0 ? "half-moved" : row->unwanted;
     case GATE_TARGET_READY:
-        return passes                                ? "ready"
-               : value == GATE_TARGET_IS_NEWER       ? "its fence is newer than the group"
-               : value == GATE_TARGET_LACKS_DNS      ? "DNS can't follow"
-               : value == GATE_TARGET_UNSIGNED       ? "DNSSEC would break"
-               : value == GATE_TARGET_NEEDS_FAILOVER ? "needs a failover"
-               : value > reading->limit              ? "no room (max_active)"
-                                                     : "a record has no value for it";
-    case GATE_TARGET_HEALTHY:
-        return value == GATE_TARGET_WAS_DOWN           ? "up again for less than confirm"
-               : value == GATE_TARGET_IS_COLD          ? "cold: probed when it is raised"
-               : value == GATE_TARGET_AWAITS_PROMOTION ? "down until it is promoted"
-               : value == GATE_TARGET_IS_NONE          ? "no destination"
-                                                       : NULL;
-    case GATE_MONGO_MEMBER:
-        return passes ? "one" : "none";
+        return reading->value > reading->limit ? "no room (max_active)" : row->unwanted;
     case GATE_MONGO_ELECTION:
-        return value == 0 ? "has a primary" : NULL;
-    case GATE_MONGO_CONFIG:
-        return passes                             ? "committed"
-               : value == GATE_CONFIG_OF_OLD_SIDE ? "the old side is up"
-                                                  : "not committed";
-    case GATE_MONGO_VERSIONS:
-        return passes ? "of one kind" : "some before 4.4, some not";
+        return reading->value == 0 ? "has a primary" : NULL;
     default:
-        return NULL;
+        return row->unwanted;
     }
 }
 
@@ -105,21 +85,9 @@ void document_gate_value(enum gate gate, const struct gate_reading *reading,
 
 void document_gate_limit(enum gate gate, const struct gate_reading *reading,
                          char text[GATE_TEXT_SIZE]) {
-    static const char *const words[GATE_COUNT] = {
-        [GATE_MODE] = "auto, or approved",
-        [GATE_AUTOMATION] = "on",
-        [GATE_PAUSED] = "no",
-        [GATE_VETOED] = "no",
-        [GATE_TARGET_MAINTENANCE] = "no",
-        [GATE_IN_PROGRESS] = "none",
-        [GATE_TARGET_READY] = "ready",
-        [GATE_MONGO_MEMBER] = "one",
-        [GATE_MONGO_CONFIG] = "committed",
-        [GATE_MONGO_VERSIONS] = "of one kind",
-    };
     assert(gate < GATE_COUNT);
-    if (words[gate] != NULL) {
-        (void)text_copy(text, GATE_TEXT_SIZE, words[gate]);
+    if (gate_rows[gate].wanted != NULL) {
+        (void)text_copy(text, GATE_TEXT_SIZE, gate_rows[gate].wanted);
     } else if (gate == GATE_REPLICATION_LAG) {
         aged_text(gate, reading->limit, reading->age_limit_ms, "", text);
     } else {

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "core/gates.h"
 #include "core/move.h"
 #include "core/policy.h"
 #include "core/plan_rules.h"
@@ -161,7 +162,9 @@ void random_rule_judge(const struct situation *situation, struct ruling *ret) {
  * true: its clock, and fences that are newer than the group's state. */
 static void claim_gates(const struct state *state, const struct policy_input *input,
                         struct command_decide *c) {
-    (void)policy_read_gates(state, input, c->service, c->to, true, 0, NULL, c->gates);
+    const struct gate_question question = {
+        .purpose = FOR_AUTOMATIC, .service = c->service, .to = c->to};
+    (void)gates_read(state, input, &question, c->gates);
     for (unsigned gate = 0; gate < GATE_COUNT; gate++) {
         bool stays = gate == GATE_CLOCK ||
                      (gate == GATE_TARGET_READY && policy_lacks_history(state, input, c->service));

@@ -229,13 +229,13 @@ static const struct {
                NUMBER(ALLOW_CUT_OVER),
                NUMBER(ALLOW_ALL),
 #define X(name, ...) NUMBER(GATE_##name),
-               GATE_TABLE(X)
+#include "core/gates.def"
 #undef X
 #define X(name, text) NUMBER(CORE_##name),
-                   CORE_ERROR_TABLE(X)
+               CORE_ERROR_TABLE(X)
 #undef X
 #define X(name, text, doc) NUMBER(EVENT_##name),
-                       EVENT_TABLE(X)
+                   EVENT_TABLE(X)
 #undef X
 };
 

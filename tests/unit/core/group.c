@@ -423,6 +423,12 @@ void group_rule(struct group *group, uint32_t service) {
     free(command);
 }
 
+uint32_t group_read_gates(const struct group *group, enum gate_purpose purpose, uint32_t skip,
+                          struct gate_reading gates[GATE_COUNT]) {
+    const struct gate_question question = {.purpose = purpose, .to = WEST, .skip = skip};
+    return gates_read(group->state, &group->input, &question, gates);
+}
+
 struct service *group_service(struct group *group) {
     return &group->state->services[0];
 }

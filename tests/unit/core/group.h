@@ -4,6 +4,7 @@
 #define TEST_CORE_GROUP_H
 
 #include "core/command.h"
+#include "core/gates.h"
 #include "core/pending.h"
 #include "core/policy.h"
 #include "core/state.h"
@@ -137,6 +138,10 @@ struct command *group_new_ruling(const struct group *group, uint32_t service,
 void group_allow(struct group *group, uint32_t service);
 /* Commits the answer of the leader's rule, if it is new. The leader proposes nothing else. */
 void group_rule(struct group *group, uint32_t service);
+
+/* Evaluates service 0's gates for a move to the west, and returns those that fail. */
+uint32_t group_read_gates(const struct group *group, enum gate_purpose purpose, uint32_t skip,
+                          struct gate_reading gates[GATE_COUNT]);
 
 struct service *group_service(struct group *group);
 const struct execution *group_execution(const struct group *group);

@@ -78,7 +78,9 @@ TEST(test_a_failover_raises_it, COLD) {
     struct group *group = *state;
     assert_int_equal(capacity_warming_region(group->state, 0), NONE_INDEX);
     assert_true(group_run(group, WITHOUT_EAST, east_alone_down, 60, 1000, has_decided));
-    assert_int_equal(group_execution(group)->gates[GATE_TARGET_HEALTHY].value, GATE_TARGET_IS_COLD);
+    assert_int_equal(
+        gate_cause(GATE_TARGET_HEALTHY, &group_execution(group)->gates[GATE_TARGET_HEALTHY]),
+        CAUSE_COLD);
     assert_int_equal(capacity_warming_region(group->state, 0), WEST);
     assert_true(capacity_awaits_checks(group->state, 0));
     /* The east is still down: when the time is over, users have nothing to lose. */

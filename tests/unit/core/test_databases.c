@@ -399,9 +399,7 @@ TEST(test_a_person_needs_to_skip_nothing_for_such_a_standby, PLAY) {
     assert_false(play_lead(group, 3 * CONFIRM_S));
     struct command *move = group_new_move(group, "us-west-2", EXECUTION_FAILOVER, 0);
     assert_int_equal(group_do(group, group_copy_command(move)), CORE_GATE);
-    assert_int_equal(
-        policy_read_gates(group->state, &group->input, 0, WEST, false, 0, NULL, move->move.gates),
-        0);
+    assert_int_equal(group_read_gates(group, FOR_FAILOVER, 0, move->move.gates), 0);
     assert_int_equal(group_do(group, move), CORE_OK);
     assert_users_follow_the_promotion(group);
 }
@@ -420,7 +418,7 @@ TEST(test_a_short_recovery_of_home_does_not_explain_the_standbys_outage_away, PL
     group->database[EAST] = unknown;
     assert_false(play_lead(group, 2 * CONFIRM_S));
     struct gate_reading gates[GATE_COUNT];
-    assert_int_equal(policy_read_gates(group->state, &group->input, 0, WEST, false, 0, NULL, gates),
+    assert_int_equal(group_read_gates(group, FOR_FAILOVER, 0, gates),
                      GATE_BIT(GATE_TARGET_HEALTHY));
     play_vote(group, EAST, OPINION_DOWN);
     assert_true(play_lead(group, CONFIRM_S + 5));

@@ -8,7 +8,7 @@ static struct gate_reading gates[GATE_COUNT];
 static uint32_t read_gates(struct group *group, bool automatic, uint32_t skip) {
     group->input.now_ms = group->now_ms;
     group->input.wall_ms = group->wall_ms;
-    return policy_read_gates(group->state, &group->input, 0, WEST, automatic, skip, NULL, gates);
+    return group_read_gates(group, automatic ? FOR_AUTOMATIC : FOR_FAILOVER, skip, gates);
 }
 
 static void mode(struct group *group) {
@@ -145,8 +145,8 @@ TEST(test_approval_opens_mode, ADOPTED) {
 
 TEST(test_no_target_and_nothing_adopted, OPENED) {
     struct group *group = *state;
-    uint32_t failing =
-        policy_read_gates(group->state, &group->input, 0, NONE_INDEX, true, 0, NULL, gates);
+    const struct gate_question nowhere = {.purpose = FOR_AUTOMATIC, .to = NONE_INDEX};
+    uint32_t failing = gates_read(group->state, &group->input, &nowhere, gates);
     uint32_t wanted = GATE_BIT(GATE_TARGET_HEALTHY) | GATE_BIT(GATE_VERDICT) |
                       GATE_BIT(GATE_CONFIRMED) | GATE_BIT(GATE_OBSERVERS);
     assert_int_equal(failing & wanted, wanted);
@@ -195,7 +195,7 @@ TEST(test_a_degraded_destination_is_healthy, ADOPTED) {
     for (uint32_t n = 0; n < 3; n++) {
         assert_int_equal(group_opinion(group, n, WEST, OPINION_DEGRADED), CORE_OK);
     }
-    (void)policy_read_gates(group->state, &group->input, 0, WEST, false, 0, NULL, gates);
+    (void)group_read_gates(group, FOR_FAILOVER, 0, gates);
     assert_int_equal(gates[GATE_TARGET_HEALTHY].result, GATE_PASS);
     assert_int_equal(gates[GATE_TARGET_HEALTHY].value, 3);
 }
@@ -203,7 +203,7 @@ TEST(test_a_degraded_destination_is_healthy, ADOPTED) {
 TEST(test_nodes_in_two_regions_are_too_few_observers, ADOPTED) {
     struct group *group = *state;
     (void)TEXT_COPY(group->state->nodes[EU].region, "us-west-2");
-    (void)policy_read_gates(group->state, &group->input, 0, WEST, true, 0, NULL, gates);
+    (void)group_read_gates(group, FOR_AUTOMATIC, 0, gates);
     assert_int_equal(gates[GATE_OBSERVERS].result, GATE_FAIL);
     assert_int_equal(gates[GATE_OBSERVERS].limit, VERDICT_REGIONS_MIN);
 }

@@ -141,8 +141,8 @@ static bool config_gate_fails(struct scene *scene, uint64_t fence_epoch, bool au
     const uint32_t bit = GATE_BIT(GATE_MONGO_CONFIG);
     scene->facts.fence_epoch = fence_epoch;
     look(scene);
-    return (policy_read_gates(scene->group->state, &scene->group->input, 0, WEST, automatic,
-                              automatic ? 0 : bit, NULL, gates) &
+    return (group_read_gates(scene->group, automatic ? FOR_AUTOMATIC : FOR_FAILOVER,
+                             automatic ? 0 : bit, gates) &
             bit) != 0;
 }
 

@@ -61,7 +61,7 @@ static uint32_t read_gates(struct scene *scene, bool automatic, uint32_t skip,
                            struct gate_reading gates[GATE_COUNT]) {
     struct group *group = scene->group;
     look(scene);
-    return policy_read_gates(group->state, &group->input, 0, WEST, automatic, skip, NULL, gates);
+    return group_read_gates(group, automatic ? FOR_AUTOMATIC : FOR_FAILOVER, skip, gates);
 }
 
 TEST(test_each_gate, ADOPTED) {

@@ -14,7 +14,7 @@ static void lose_history(struct group *group) {
 }
 
 static uint32_t read_gates(struct group *group, bool automatic, uint32_t skip) {
-    return policy_read_gates(group->state, &group->input, 0, WEST, automatic, skip, NULL, gates);
+    return group_read_gates(group, automatic ? FOR_AUTOMATIC : FOR_FAILOVER, skip, gates);
 }
 
 TEST(test_no_target_is_ready, ADOPTED) {
@@ -26,7 +26,7 @@ TEST(test_no_target_is_ready, ADOPTED) {
                      NONE_INDEX);
     assert_int_equal(why_not[WEST], GATE_TARGET_READY);
     assert_int_equal(read_gates(group, true, 0) & bit, bit);
-    assert_true(gates[GATE_TARGET_READY].value == GATE_TARGET_IS_NEWER);
+    assert_true(gate_cause(GATE_TARGET_READY, &gates[GATE_TARGET_READY]) == CAUSE_NEWER_FENCE);
     /* A person who skips it would end half-moved. */
     assert_int_equal(read_gates(group, false, bit), bit);
     group->input.fence_epochs[0] = 1;

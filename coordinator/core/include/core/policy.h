@@ -1,6 +1,6 @@
 /* The leader's policy: pure functions that take the committed state and the nodes' reports, and
  * return the commands to propose. This header also declares a node's report to the leader, the
- * counting of votes, the gates and the making of plans.
+ * counting of votes and the making of plans. The gates are in core/gates.h.
  *
  * The policy may be wrong, or differ between versions, without harm to safety, because state_apply
  * checks every command again. */
@@ -250,6 +250,9 @@ struct policy_input {
      * expired. It is 0, except when the module `explain` works out in advance what would happen
      * after a failure. */
     uint32_t absent_nodes;
+    /* True if this is no leader's input, but a screen's stand-in for one, as on a follower. It then
+     * lacks a majority's clocks, so the gate `clock` doesn't apply. */
+    bool lacks_clocks;
     /* If `states_differ`, the nodes' states differed after the entry `difference_index`, and no
      * majority agrees. */
     bool states_differ;
@@ -328,16 +331,6 @@ uint32_t policy_choose_destination(const struct state *state, const struct polic
  * returns the region that the move has left. */
 uint32_t policy_choose_standby(const struct state *state, const struct policy_input *input,
                                uint32_t service, enum gate why_not[REGION_MAX]);
-
-/* Evaluates all gates for a move of the service to the region `to`, which is NONE_INDEX if no
- * destination was found. Returns a bitmask of the gates that fail.
- *
- * `automatic` is false for an operator's move. `skip` is a bitmask of gates to skip: if one of them
- * fails, its result is GATE_SKIPPED. `view` describes the service's replica set, including which
- * members a person has declared dead. If `view` is NULL, policy_merge_set_view supplies it. */
-uint32_t policy_read_gates(const struct state *state, const struct policy_input *input,
-                           uint32_t service, uint32_t to, bool automatic, uint32_t skip,
-                           const struct mongo_view *view, struct gate_reading gates[GATE_COUNT]);
 
 /* Decides whether to undo or redirect the open move (a turn; see core/move.h). Sets *ret_to to the
  * move's new destination, or to NONE_INDEX if no turn is due.

@@ -4,7 +4,7 @@
  *
  * The JSON output of commands such as `noctuactl plan` shows previews, and the operators' API turns
  * a preview into the command that it proposes for the Raft log. The functions are pure, and rely on
- * core/policy.h. */
+ * core/order.h and core/gates.h. */
 #ifndef EXPLAIN_PREVIEW_H
 #define EXPLAIN_PREVIEW_H
 
@@ -45,9 +45,6 @@ uint32_t preview_judge_regions(const struct facts *facts, uint32_t service,
  * active region, not even in the middle of a move (policy_choose_standby). */
 uint32_t preview_choose_standby(const struct facts *facts, uint32_t service,
                                 enum gate why_not[REGION_MAX]);
-/* Returns the standby that a document examines if none is fit, so that it can say what is wrong
- * there. For a service without a standby, that is its home. */
-uint32_t preview_first_standby(const struct state *state, uint32_t service);
 /* Returns the region of a try that names none: a failover's destination, or the first standby. */
 uint32_t preview_choose_tried(const struct facts *facts, uint32_t service);
 
