@@ -43,3 +43,5 @@ foreach module : [
     subdir(module)
   endif
 endforeach
+
+run_target('golden', command: [files('runner/rewrite-golden'), golden_programs])

@@ -209,6 +209,15 @@ def test_a_kind_of_capacity_stays_in_its_folder():
         assert 0 < len(outside) <= 4, (kind, outside)
 
 
+def test_every_golden_file_has_its_test():
+    """A unit test finds unused texts in its file, but only if it still asks for one (tests/unit/runner/golden.h)."""
+    files = list((noctua.ROOT / "tests/unit").glob("*/golden/*"))
+    assert files
+    for file in files:
+        test = file.parents[1] / f"test_{file.stem}.c"
+        assert test.exists() and "golden(" in test.read_text(), f"no test reads {file}: delete it"
+
+
 def test_every_mutant_applies(monkeypatch):
     """`make mutants` is run by hand: code that changes takes its deliberate bugs along."""
     monkeypatch.syspath_prepend(noctua.ROOT / "tests" / "sim" / "bugs")

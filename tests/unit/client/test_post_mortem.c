@@ -1,5 +1,6 @@
 /* The post-mortem's first page, and what the report says of an end that wasn't verified. */
 #include "client_test.h"
+#include "golden.h"
 
 #include "views/views.h"
 
@@ -41,36 +42,7 @@ TEST(test_the_first_page_tells_the_story_and_the_appendix_has_the_rest) {
     expect_words(document, view_post_mortem, "n2 sees east down", true);
     assert_non_null(strstr(text, "\n## Appendix A"));
     char *first_page = strndup(text, strlen(text) - strlen(strstr(text, "\n## Appendix A")));
-    assert_string_equal(
-        first_page,
-        "# Post-mortem: shop, failover from east to west (epoch 8)\n\n"
-        "A draft. Times are UTC.\n\n"
-        "## What happened\n\n"
-        "From 2026-11-23 03:07:00, shop was down in east.\n\n"
-        "Its health check \"api\" failed: the service answered with the HTTP status 503.\n\n"
-        "The failover to west was decided at 2026-11-23 03:07:41 by Noctua.\n\n"
-        "It ended after 60s, and was not complete (a person gave up a step).\n\n"
-        "## Impact\n\n"
-        "Users were served again at 2026-11-23 03:17:00, after 10m00s.\n\n"
-        "DNS caches may have sent some users to the old address for 60s more, which makes 11m00s "
-        "in all.\n\n"
-        "Noctua knows of no write that the move lost. It sees only the databases that the spec "
-        "names.\n\n"
-        "## Objectives\n\n"
-        "The RTO (the longest outage allowed, with DNS caches) is 5m00s, and it was missed.\n\n"
-        "## What held the move\n\n"
-        "The move was held at the step \"dns\", which sends users to the new region. The step "
-        "reported: AccessDenied # \\[here\\](x) \\<b>\n\n"
-        "At 2026-11-23 03:07:33, Noctua didn't move the service, because the service had moved too "
-        "recently or too often.\n\n"
-        "At 2026-11-23 03:08:41, alice gave up the step \"dns\". Reason: stuck\n\n"
-        "Although the health checks passed, users were still not served: records point to east\n\n"
-        "## What ended the outage\n\n"
-        "The repair that bob began at 2026-11-23 03:16:58 (epoch 9) sent users to west. Reason: "
-        "role \\`restored\\`\n\n"
-        "Noctua verified the end: the name servers answered with west, and the health checks "
-        "passed there.\n\n"
-        "## Root cause\n\nTo be written.\n\n## What we will change\n\nTo be written.\n");
+    assert_text_equal(first_page, golden(1));
     free(first_page);
     free(text);
     json_decref(document);

@@ -1,6 +1,7 @@
 /* Documents as tables: the usual ones in full, and never a crash for a document of another version.
  */
 #include "client_test.h"
+#include "golden.h"
 
 #include "views/views.h"
 
@@ -14,7 +15,7 @@ static const view_function views[] = {
 static void shows(view_function view, const char *json, const char *wanted) {
     json_t *document = json_of(json);
     char *text = printed(document, view);
-    assert_string_equal(text, wanted);
+    assert_text_equal(text, wanted);
     free(text);
     json_decref(document);
 }
@@ -101,34 +102,24 @@ TEST(test_status) {
           " \"if_active_died\": \"moves in ~40s\"},"
           "{\"name\": \"reports\", \"active\": null, \"epoch\": 0, \"mode\": \"observe\","
           " \"state\": \"not adopted\", \"target\": null, \"lag_ms\": null}]}",
-          "All is well.\n"
-          "prod  leader n2  nodes 3/3  automation on, except in mode observe\n"
-          "SERVICE    ACTIVE     EPOCH  MODE     STATE        TARGET     LAG   IF ACTIVE DIED NOW\n"
-          "nocturnal  us-east-1  7      auto     ok           us-west-2  0.4s  moves in ~40s\n"
-          "reports    -          0      observe  not adopted  -          -     -\n");
+          golden(1));
     shows(view_status,
           "{\"cluster\": \"prod\", \"leader\": null, \"nodes\": {\"seen\": 1, \"total\": 3},"
           " \"automation\": \"off\", \"spare_observers\": -1, \"stale\": true, \"age_ms\": 51000}",
-          "prod  leader none  nodes 1/3  automation off  STALE: as of 51s ago\n"
-          "SERVICE  ACTIVE  EPOCH  MODE  STATE  TARGET  LAG  IF ACTIVE DIED NOW\n"
-          "This node knows of no service.\n");
+          golden(2));
 }
 
 TEST(test_status_claims_no_automation_in_mode_observe) {
     shows(view_status,
           "{\"cluster\": \"c\", \"automation\": \"on\", \"services\": [{\"mode\": \"observe\"}]}",
-          "c  leader none  nodes 0/0  automation only observes\n"
-          "SERVICE  ACTIVE  EPOCH  MODE     STATE  TARGET  LAG  IF ACTIVE DIED NOW\n"
-          "-        -       0      observe  -      -       -    -\n");
+          golden(1));
 }
 
 TEST(test_ready_says_whose_gates_it_counts) {
-    shows(
-        view_ready,
-        "{\"rows\": [{\"what\": \"paused\", \"result\": \"pass\"},"
-        " {\"what\": \"vetoed\", \"result\": \"pass\"}]}",
-        "WHAT  VALUE  LIMIT  RESULT\n"
-        "For an automatic failover, 2 gates pass; --gates shows them. Manual moves have fewer.\n");
+    shows(view_ready,
+          "{\"rows\": [{\"what\": \"paused\", \"result\": \"pass\"},"
+          " {\"what\": \"vetoed\", \"result\": \"pass\"}]}",
+          golden(1));
 }
 
 static bool needs_person(const char *json) {
@@ -155,12 +146,7 @@ TEST(test_concerns) {
           " \"command\": \"noctuactl explain nocturnal\"},"
           "{\"title\": \"vetoed\", \"service\": \"reports\", \"text\": \"by alice\","
           " \"command\": \"noctuactl unveto reports\"}], \"services\": []}",
-          "prod  leader n2  nodes 2/3  automation on\n"
-          "NO QUORUM for 3m12s: n2 sees 1 of 3 nodes.\n"
-          "HALF MOVED  nocturnal: since epoch 8: noctuactl explain nocturnal\n"
-          "vetoed      reports: by alice: noctuactl unveto reports\n"
-          "SERVICE  ACTIVE  EPOCH  MODE  STATE  TARGET  LAG  IF ACTIVE DIED NOW\n"
-          "No service yet. Next: noctuactl spec apply FILE\n");
+          golden(1));
 }
 
 TEST(test_service) {
@@ -175,14 +161,7 @@ TEST(test_service) {
           " \"x1:1\"], \"steps\": [{\"name\": \"dns\","
           " \"phase\": \"attempted\", \"took_ms\": 300, \"attempts\": 2, \"target\": \"Z1\","
           " \"detail\": \"a -> b\", \"trouble\": \"503\"}]}}",
-          "REGION       VERDICT  n1/east  n2/west  WORST CHECK\n"
-          "us-east-1 *  down     -        down     api timeout for 19s\n"
-          "us-west-2    up       up       -        -\n"
-          "Confirming 12s of 30s.\n"
-          "Open failover: us-east-1 -> us-west-2  epoch 8  by auto  running\n"
-          "Declared dead: e1:1, x1:1\n"
-          "STEP  STATE      TOOK  TRIES  TARGET\n"
-          "dns   attempted  0.3s  2      Z1  503\n");
+          golden(1));
 }
 
 TEST(test_service_with_a_set) {
@@ -196,28 +175,18 @@ TEST(test_service_with_a_set) {
           " \"state\": \"UNKNOWN\", \"writable\": false, \"hidden\": true, \"lag_ms\": null,"
           " \"age_ms\": null, \"priority\": 0.5, \"votes\": false, \"trouble\":"
           " \"timeout\"}]}}",
-          "REGION  VERDICT  WORST CHECK\n"
-          "Replica set rs0: e1:27017 takes writes, in east; w:majority write 0.4s ago; ~131"
-          " writes/s\n"
-          "MEMBER    REGION  STATE            LAG  AGE   PRIORITY  VOTES  TROUBLE\n"
-          "e1:27017  east    PRIMARY, writes  0ms  0.8s  2         1      -\n"
-          "w1:27017  -       UNKNOWN, hidden  -    -     0.5       0      timeout\n");
+          golden(1));
     shows(view_service,
           "{\"nodes\": [], \"regions\": [], \"mongo\": {\"name\": \"rs0\", \"read\": true,"
           " \"primary\": \"e1\", \"primary_region\": \"east\", \"writes_fail\": true,"
           " \"write_trouble\": \"timeout\", \"members\": [{\"host\": \"e1\", \"region\": \"east\","
           " \"state\": \"PRIMARY\", \"writable\": true, \"lag_ms\": 0, \"age_ms\": 0,"
           " \"priority\": 2, \"votes\": true}]}}",
-          "REGION  VERDICT  WORST CHECK\n"
-          "Replica set rs0: e1 is primary, in east, but write_check fails (timeout)\n"
-          "MEMBER  REGION  STATE    LAG  AGE  PRIORITY  VOTES  TROUBLE\n"
-          "e1      east    PRIMARY  0ms  0ms  2         1      -\n");
+          golden(2));
     shows(view_service,
           "{\"nodes\": [], \"regions\": [], \"mongo\": {\"name\": \"rs0\", \"read\": false,"
           " \"primary\": null, \"members\": []}}",
-          "REGION  VERDICT  WORST CHECK\n"
-          "Replica set rs0: no node has read its config\n"
-          "MEMBER  REGION  STATE  LAG  AGE  PRIORITY  VOTES  TROUBLE\n");
+          golden(3));
 }
 
 /* The set's majority is lost, and what a person can do; a member that lost its vote earlier. */
@@ -226,28 +195,13 @@ TEST(test_service_with_a_minority) {
           "{\"name\": \"nocturnal\", \"mongo\": {\"name\": \"rs0\", \"read\": true, \"primary\":"
           " null, \"majority\": false, \"voters\": 5, \"voters_answering\": 2, \"members\": []},"
           " \"choices\": [\"wait\", \"noctuactl failover nocturnal\"]}",
-          "REGION  VERDICT  WORST CHECK\n"
-          "Replica set rs0: no primary takes writes: 2 of 5 voters answer, no majority\n"
-          "MEMBER  REGION  STATE  LAG  AGE  PRIORITY  VOTES  TROUBLE\n"
-          "Choices:\n"
-          "  wait\n"
-          "  noctuactl failover nocturnal\n");
+          golden(1));
     shows(view_service,
           "{\"name\": \"nocturnal\", \"mongo\": {\"name\": \"rs0\", \"read\": true, \"primary\":"
           " null, \"majority\": true, \"members\": [{\"host\": \"e1:27017\", \"kept_out\": true},"
           " {\"host\": \"e2:27017\", \"kept_out\": true, \"trouble\": \"timeout\"}],"
           " \"left_out\": [\"x1:27017\"], \"imposing\": [\"x1:27017\"]}}",
-          "REGION  VERDICT  WORST CHECK\n"
-          "Replica set rs0: no primary takes writes\n"
-          "MEMBER    REGION  STATE  LAG  AGE  PRIORITY  VOTES  TROUBLE\n"
-          "e1:27017  -       -      -    -    0         0      no vote since a forced "
-          "reconfiguration: noctuactl mongo readmit nocturnal e1:27017\n"
-          "e2:27017  -       -      -    -    0         0      timeout; no vote since a forced "
-          "reconfiguration\n"
-          "x1:27017 is out of the set since a forced reconfiguration: when it runs, noctuactl "
-          "mongo readmit nocturnal x1:27017\n"
-          "x1:27017 may have a config of a newer term than the set, which would win: start it only "
-          "with an empty data directory\n");
+          golden(2));
 }
 
 static void shows_trouble(const char *fields, const char *trouble) {
@@ -281,10 +235,7 @@ TEST(test_rollbacks) {
           "{\"nodes\": [], \"regions\": [], \"mongo\": {\"name\": \"rs0\", \"read\": true,"
           " \"primary\": null, \"members\": [{\"host\": \"e\", \"state\": \"ROLLBACK\","
           " \"rollback_age_ms\": 300}]}}",
-          "REGION  VERDICT  WORST CHECK\n"
-          "Replica set rs0: no primary takes writes\n"
-          "MEMBER  REGION  STATE     LAG  AGE  PRIORITY  VOTES  TROUBLE\n"
-          "e       -       ROLLBACK  -    -    0         0      -\n");
+          golden(1));
 }
 
 static bool status_has(const char *purpose, int services, const char *wanted) {
@@ -317,17 +268,11 @@ TEST(test_explain) {
           " \"loss\": {\"text\": \"none acked w:majority; w:1 ~94s\"},"
           " \"sent\": \"Nothing was sent to any target.\", \"evidence\": [18211, 18213],"
           " \"choices\": [\"wait\", \"veto\"]}",
-          "NOT MOVED: cooldown fails\n"
-          "GATE      VALUE  LIMIT  RESULT\n"
-          "cooldown  2m     30m    FAIL\n"
-          "Loss: none acked w:majority; w:1 ~94s.\n"
-          "Nothing was sent to any target.\n"
-          "Choices:\n  wait\n  veto\n");
+          golden(1));
 }
 
 TEST(test_the_log_entries_of_a_decision_are_a_detail) {
-    shows(view_explain_with_gates, "{\"headline\": \"MOVED\", \"evidence\": [55, 56]}",
-          "MOVED\nGATE  VALUE  LIMIT  RESULT\nEvidence: log entries 55 56.\n");
+    shows(view_explain_with_gates, "{\"headline\": \"MOVED\", \"evidence\": [55, 56]}", golden(1));
 }
 
 TEST(test_plan) {
@@ -341,22 +286,14 @@ TEST(test_plan) {
           "\"total\": 14, \"gates\": [{\"gate\":"
           " \"paused\", \"result\": \"pass\"}, {\"gate\": \"cooldown\", \"result\": \"FAIL\","
           " \"value\": \"2m\", \"limit\": \"30m\", \"doc\": \"too soon\"}]}",
-          "us-east-1 -> us-west-2  epoch 7 -> 8  plan 9f3c21  RTO 15m00s\n"
-          "STEP    TARGET     NOW -> THEN   NEEDS\n"
-          "switch  nocturnal  east -> west  -\n"
-          "dns     Z1         east -> west  switch settle\n"
-          "Gates: 13 of 14 pass. Loss: none acked.\n"
-          "  cooldown FAIL: 2m (limit 30m); it passes when too soon\n");
+          golden(1));
 }
 
 TEST(test_plan_of_an_adoption_says_that_the_records_stay) {
     shows(view_plan,
           "{\"kind\": \"adopt\", \"to\": \"east\", \"epoch\": {\"old\": 0, \"new\": 1},"
           " \"plan\": \"9f3c21\"}",
-          "east  epoch 0 -> 1  plan 9f3c21\n"
-          "STEP  TARGET  NOW -> THEN  NEEDS\n"
-          "The service's DNS records don't change.\n"
-          "Gates: 0 of 0 pass.\n");
+          golden(1));
 }
 
 TEST(test_plan_leads_with_the_time_until_users_are_served) {
@@ -367,13 +304,7 @@ TEST(test_plan_leads_with_the_time_until_users_are_served) {
         " \"served\": {\"text\": \"about 12s\", \"parts\": [{\"part\": \"switch\", \"ms\": 2000},"
         " {\"part\": \"ttl\", \"ms\": 10000}]}, \"served_after_outage\": {\"text\": \"about 52s\","
         " \"parts\": [{\"part\": \"confirm\", \"ms\": 52000}]}}",
-        "east -> west  epoch 7 -> 8  plan 9f3c21  RTO 15m00s\n"
-        "Once this move begins, west serves all users in about 12s:\n"
-        "  switch 2s + ttl 10s\n"
-        "If the active region dies, west serves all users in about 52s:\n"
-        "  confirm 52s\n"
-        "STEP  TARGET  NOW -> THEN  NEEDS\n"
-        "Gates: 0 of 0 pass.\n");
+        golden(1));
 }
 
 TEST(test_status_shows_the_time_until_users_are_served) {
@@ -385,14 +316,7 @@ TEST(test_status_shows_the_time_until_users_are_served) {
         " \"served\": {\"in_ms\": 162000, \"on_top\": [\"approval\", \"copies\"]}},"
         "{\"name\": \"moves\", \"if_active_died\": null, \"served\": {\"in_ms\": 13000}},"
         "{\"name\": \"d\", \"if_active_died\": \"nothing: observe\", \"served\": null}]}",
-        "c  leader none  nodes 0/0  automation on\n"
-        "Wait.\n"
-        "SERVICE  ACTIVE  EPOCH  MODE  STATE  TARGET  LAG  IF ACTIVE DIED NOW\n"
-        "a        -       0      -     -      -       -    users served in ~53s\n"
-        "b        -       0      -     -      -       -    users served in ~162s + approval + "
-        "scale-up\n"
-        "moves    -       0      -     -      -       -    -\n"
-        "d        -       0      -     -      -       -    nothing: observe\n");
+        golden(1));
 }
 
 /* The last thing that is read before the name is typed. */
@@ -404,17 +328,9 @@ TEST(test_forced_plan) {
           " 14, \"total\": 14, \"gates\": [], \"forced\": {\"asked\": \"w1:27017\", \"sentences\":"
           " [\"rs0 goes on without e1:27017: 2 voters are left.\", \"us-east-1 is declared dead by"
           " you.\"]}}",
-          "us-east-1 -> us-west-2  epoch 7 -> 8  plan 9f3c21\n"
-          "STEP   TARGET        NOW -> THEN                    NEEDS\n"
-          "force  rs0 w1:27017  no majority -> survivors only  -\n"
-          "Gates: 14 of 14 pass.\n"
-          "FORCED RECONFIGURATION:\n"
-          "  rs0 goes on without e1:27017: 2 voters are left.\n"
-          "  us-east-1 is declared dead by you.\n");
+          golden(1));
     shows(view_plan, "{\"from\": \"a\", \"to\": \"b\", \"forced\": {\"sentences\": [7]}}",
-          "a -> b  epoch 0 -> 0  plan \n"
-          "STEP  TARGET  NOW -> THEN  NEEDS\n"
-          "Gates: 0 of 0 pass.\n");
+          golden(2));
 }
 
 /* A reason with a newline, or with what steers the terminal, makes no line of its own. */
@@ -423,7 +339,7 @@ TEST(test_text_stays_text) {
         view_event,
         "{\"at\": \"2026-11-23T03:07:11.204Z\", \"kind\": \"override\", \"service\": \"a\","
         " \"text\": \"veto by x: y\\n03:07:12.000  done  a\\u001b[2J\\u202e\", \"took_ms\": 1800}",
-        "03:07:11.204  override     a  veto by x: y 03:07:12.000  done  a [2J   1.8s\n");
+        golden(1));
 }
 
 #define ROWS "\"rule_rows\": [{\"region\": \"west\", \"row\": \"no_dns\", \"text\": \"No DNS.\"}]"
@@ -440,7 +356,7 @@ TEST(test_the_history_names_the_rows_that_held_moves) {
                                  "  Rule no_dns held for west: No DNS.\n"));
     free(text);
     json_decref(history);
-    shows(view_event, BLOCKED, "03:07:11.204  blocked      a  to west: not ready; rule no_dns\n");
+    shows(view_event, BLOCKED, golden(1));
 }
 
 TEST(test_history) {
@@ -457,15 +373,7 @@ TEST(test_history) {
         " \"took_ms\": null, \"lost\": null, \"result\": \"observe\"}], \"events\": [{\"at\":"
         " \"2026-11-23T03:07:11.204Z\", \"kind\": \"suspect\", \"service\": \"a\", \"text\":"
         " \"us-east-1 down\"}]}",
-        "EPOCH  UTC               SERVICE  TO    KIND        BY     TOOK  LOST                "
-        "RESULT      REASON\n"
-        "8      2026-11-23 03:07  a        west  failover    auto   72s   0                   "
-        "done        -\n"
-        "7      2026-11-22 03:07  a        east  failover    alice  94s   ~4.2s, ~550 writes  "
-        "half-moved  INC-4711\n"
-        "-      2026-11-19 11:20  a        west  would-have  auto   -     -                   "
-        "observe     -\n"
-        "03:07:11.204  suspect      a  us-east-1 down\n");
+        golden(1));
 }
 
 TEST(test_nodes) {
@@ -478,11 +386,7 @@ TEST(test_nodes) {
           " \"region\": null, \"role\": \"joining\", \"applied_index\": null, \"behind_ms\": null,"
           " \"control\": null, \"certificate_days\": null, \"match_index\": 60, \"last_index\":"
           " 100}], \"sentence\": \"Quorum 2 of 3.\"}",
-          "NODE  REGION  ROLE     APPLIED  BEHIND      CONTROL  CERT  VERSION\n"
-          "n1    east    silent   18190    51s         ?        ?     0.3.0\n"
-          "n2    west    leader   -        0ms         2/2      61d   -\n"
-          "n4    -       joining  -        40 entries  ?        ?     -\n"
-          "Quorum 2 of 3.\n");
+          golden(1));
 }
 
 /* One that has moved, one that moves, one that waits and one that is skipped. */
@@ -503,14 +407,7 @@ static json_t *evacuation(void) {
 TEST(test_evacuation) {
     json_t *document = evacuation();
     char *text = printed(document, view_evacuation);
-    assert_string_equal(text, "us-east-1  services 4  moved 1  moving 1  waits 1  skipped 1\n"
-                              "SERVICE  RTO  MOVE      TO         STATE    TOOK  STEP\n"
-                              "moved    15m  failover  us-west-2  moved    3.2s  -\n"
-                              "moving   15m  failover  us-west-2  moving   3.2s  -\n"
-                              "waits    15m  failover  us-west-2  waits    3.2s  -\n"
-                              "skipped  15m  failover  us-west-2  skipped  3.2s  -\n"
-                              "For you to do:\n"
-                              "  skipped: vetoed: noctuactl unveto skipped\n");
+    assert_text_equal(text, golden(1));
     free(text);
     json_decref(document);
 }
@@ -523,10 +420,7 @@ static void print_two_rows(const json_t *document, FILE *out) {
 TEST(test_evacuation_on_a_small_screen) {
     json_t *document = evacuation();
     char *text = printed(document, print_two_rows);
-    assert_string_equal(text, "us-east-1  services 4  moved 1  moving 1  waits 1  skipped 1\n"
-                              "SERVICE  RTO  MOVE      TO         STATE    TOOK  STEP\n"
-                              "moving   15m  failover  us-west-2  moving   3.2s  -\n"
-                              "skipped  15m  failover  us-west-2  skipped  3.2s  -\n");
+    assert_text_equal(text, golden(1));
     free(text);
     json_decref(document);
 }

@@ -46,16 +46,13 @@ foreach name : [
   'tries',
   'warnings',
 ]
-  test(
-    'explain-' + name,
-    executable(
-      'test-explain-' + name,
-      'test_' + name + '.c',
-      include_directories: explain_test_include,
-      link_with: [explain_scene, core_play],
-      dependencies: [explain_test_deps, handover_dep],
-    ),
-    suite: 'unit',
-    timeout: 120,
+  program = executable(
+    'test-explain-' + name,
+    'test_' + name + '.c',
+    include_directories: explain_test_include,
+    link_with: [explain_scene, core_play],
+    dependencies: [explain_test_deps, handover_dep],
   )
+  test('explain-' + name, program, suite: 'unit', timeout: 120)
+  golden_programs += program
 endforeach

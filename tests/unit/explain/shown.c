@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 
 struct group group;
@@ -70,9 +71,10 @@ const json_t *at(const char *path) {
 
 void expect_text(const char *path, const char *text) {
     const char *got = json_string_value(at(path));
-    if (got == NULL || strcmp(got, text) != 0) {
-        fail_msg("%s: '%s', not '%s'", path, got == NULL ? "(no text)" : got, text);
+    if (got == NULL || !text_equal(got, text)) {
+        print_error("The document's %s differs.\n", path);
     }
+    assert_text_equal(got, text);
 }
 
 void expect_number(const char *path, long long number) {

@@ -31,7 +31,7 @@ void explain(void);
 
 /* "a.b.0" in the document. */
 const json_t *at(const char *path);
-void expect_text(const char *path, const char *text);
+void expect_text(const char *path, const char *text); /* `text` may be a golden text */
 void expect_number(const char *path, long long number);
 void expect_null(const char *path);
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "core/steady.h"
 #include "explain/concerns.h"
@@ -342,8 +343,7 @@ TEST(test_no_page_advises_a_cold_standby_whose_nodes_are_silent, SHOWN) {
     group.state->nodes[WEST].expired = true;
     expect_page(ALARM_BLOCKED, "The choices: noctuactl explain");
     explain();
-    expect_text("choice_parts.1.words",
-                "only if you know that the region is up, because its nodes are silent");
+    expect_text("choice_parts.1.words", golden(1));
 }
 
 TEST(test_a_switchover_that_was_undone_is_not_advised_again, SHOWN) {
@@ -376,8 +376,7 @@ TEST(test_a_persons_failover_to_a_region_that_dies_has_a_way_back, SHOWN) {
     pass(west_down, 2);
     explain();
     expect_text("choice_parts.0.words", "reverse");
-    expect_text("choice_parts.1.words",
-                "only if you know that the region is up, because it looks down");
+    expect_text("choice_parts.1.words", golden(1));
 }
 
 /* A phone shows about 100 characters, and the pager puts the cluster's name first. */

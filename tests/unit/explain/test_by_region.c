@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "shown.h"
 
@@ -47,14 +48,12 @@ TEST(test_exceptions_are_named_and_not_approved, SHOWN) {
     assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     let_east_die(50000);
     show(document_status, LEADER_PLACE);
-    expect_text("summary_parts.statement",
-                "us-east-1 is down: nocturnal is blocked, and 3 services wait for approval.");
+    expect_text("summary_parts.statement", golden(1));
     expect_null("concerns.0.command_for_all");
     expect_number("concerns.3.alike", 1);
     group.state->services[1].suspect.rejected = true;
     show(document_status, LEADER_PLACE);
-    expect_text("summary_parts.statement", "us-east-1 is down: nocturnal is blocked, shop doesn't "
-                                           "move, and 2 services wait for approval.");
+    expect_text("summary_parts.statement", golden(2));
     assert_int_equal(json_array_size(at("approvals.0.services")), 2);
     expect_text("approvals.0.services.0.name", "mail");
 }
@@ -93,12 +92,10 @@ TEST(test_moves_that_are_held_up, SHOWN) {
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.waiting[1].for_ms = 60000;
     keep(document_status(&facts));
-    expect_text("summary",
-                "us-east-1 is down: shop has a move that is held up, and 3 services are moving.");
+    expect_text("summary", golden(1));
     facts.waiting[3].for_ms = 60000;
     keep(document_status(&facts));
-    expect_text("summary", "us-east-1 is down: 2 services have moves that are held up, and 2 "
-                           "services are moving.");
+    expect_text("summary", golden(2));
 }
 
 /* All services but `waiting_count` fail over. The history then says that the last service has left
@@ -132,8 +129,7 @@ TEST(test_the_failovers_of_each_dead_region_are_told, SHOWN) {
 TEST(test_finished_failovers_are_counted, SHOWN) {
     let_two_regions_die(3);
     show(document_status, LEADER_PLACE);
-    expect_text("summary_parts.statement", "us-east-1 is down: 3 services wait for approval. "
-                                           "eu-west-1 is down: files has failed over.");
+    expect_text("summary_parts.statement", golden(1));
 }
 
 TEST(test_without_a_quorum, SHOWN) {
@@ -147,10 +143,7 @@ TEST(test_without_a_quorum, SHOWN) {
     expect_null("concerns.4.command_for_all");
     facts.quorum_contact_ms = facts.now_ms - 20000;
     keep(document_status(&facts));
-    expect_text("summary", "Users may be affected. us-east-1 looks down. n3 has no quorum, so "
-                           "nothing can move. Start the "
-                           "silent nodes: n1, n2. If users can't wait: noctuactl plan SERVICE "
-                           "--shell");
+    expect_text("summary", golden(1));
     expect_number("concerns.4.alike", 1); /* the pause makes no difference now */
     keep(document_service(&facts, 1));
     assert_non_null(strstr(json_string_value(at("summary")), "wait: noctuactl plan shop --shell"));
@@ -164,18 +157,15 @@ TEST(test_missing_votes_are_blamed_only_where_they_matter, SHOWN) {
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.links[0].up = false;
     keep(document_status(&facts));
-    expect_text("summary_parts.statement", "n1 is silent, so no failover of shop would start by "
-                                           "itself; your commands still work.");
+    expect_text("summary_parts.statement", golden(1));
     group.state->services[2].active = WEST;
     let_east_die(12000);
     show(document_status, LEADER_PLACE);
     expect_text("services.0.next.action", "move");
-    expect_text("outlook", "Too few regions vote: until more do, each failover of shop and 1 more "
-                           "needs a person.");
+    expect_text("outlook", golden(2));
     char *concerns = json_dumps(at("concerns"), 0);
     assert_non_null(strstr(concerns, "so no failover of shop and 1 more starts by itself"));
     free(concerns);
     show(document_nodes, LEADER_PLACE);
-    expect_text("sentence", "Quorum 2 of 3. No failover of shop and 1 more starts by itself: too "
-                            "few regions vote. Losing one more node stops commands, too.");
+    expect_text("sentence", golden(3));
 }

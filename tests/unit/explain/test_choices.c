@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/documents.h"
 #include "move_scene.h"
@@ -42,7 +43,7 @@ TEST(test_a_refusal_offers_the_command_that_was_refused, SHOWN) {
     refuse(EXECUTION_REPAIR, EAST);
     expect_choices(unveto, "noctuactl repair nocturnal --skip vetoed --reason \"...\"");
     refuse(EXECUTION_RELEASE, EAST);
-    expect_choices(unveto, "repeat the command with --reason, and with --skip for: vetoed");
+    expect_choices(unveto, golden(1));
 }
 
 static void expect_switchover_to_pass(void) {
@@ -65,9 +66,7 @@ TEST(test_a_switchover_whose_program_would_miss_the_old_region_is_told_of_the_fa
     expect_switchover_to_pass(); /* the region's node reports, so its store may answer too */
     group.state->nodes[EAST].expired = true;
     refuse(EXECUTION_SWITCHOVER, WEST);
-    expect_choices("in a switchover, before_switch needs the old region: noctuactl failover "
-                   "nocturnal --to us-west-2 --reason \"...\"",
-                   NULL);
+    expect_choices(golden(1), NULL);
 }
 
 TEST(test_such_a_switchover_is_accepted_unless_a_failover_follows_by_itself, SHOWN) {
@@ -93,9 +92,7 @@ TEST(test_a_program_that_may_fail_holds_no_switchover, SHOWN) {
 TEST(test_no_refusal_leads_into_a_dead_region, SHOWN) {
     pass(west_down, 10);
     refuse(EXECUTION_SWITCHOVER, WEST);
-    expect_choices("the new region looks down, so --skip target_healthy helps only if its checks "
-                   "are wrong; what they got: noctuactl status nocturnal",
-                   NULL);
+    expect_choices(golden(1), NULL);
 }
 
 TEST(test_cancel_is_advised_only_while_it_leaves_the_service_whole, SHOWN) {
@@ -105,7 +102,7 @@ TEST(test_cancel_is_advised_only_while_it_leaves_the_service_whole, SHOWN) {
     begin_switchover(STEP_LEASE);
     assert_true(summary_has("To stop it: noctuactl cancel"));
     refuse(EXECUTION_REPAIR, EAST);
-    expect_choices(watch, "or end that operation: noctuactl cancel nocturnal --reason \"...\"");
+    expect_choices(watch, golden(1));
     carry_on_until(STEP_SWITCH);
     assert_true(summary_has("To follow it: noctuactl watch"));
     refuse(EXECUTION_REPAIR, EAST);
@@ -177,8 +174,7 @@ TEST(test_the_summary_after_a_failover_says_only_what_happened, SHOWN) {
     (void)group_run(&group, EVERYBODY & ~1u, east_down, 10, 1000, NULL);
     show(document_status, LEADER_PLACE);
     expect_text("concerns.0.word", "too few observers");
-    expect_text("summary", "Users are served. nocturnal failed over 10s ago to us-west-2, and "
-                           "us-east-1 is still down.");
+    expect_text("summary", golden(1));
 }
 
 TEST(test_a_standby_in_maintenance_is_named_as_the_obstacle, SHOWN) {
@@ -187,8 +183,7 @@ TEST(test_a_standby_in_maintenance_is_named_as_the_obstacle, SHOWN) {
     explain();
     expect_text("failing.0", "target_maintenance");
     assert_int_equal(json_array_size(at("failing")), 1);
-    expect_text("choices.0",
-                "if the standby may take the service: noctuactl unmaintenance us-west-2 nocturnal");
+    expect_text("choices.0", golden(1));
 }
 
 TEST(test_no_failover_is_advised_while_users_are_served, SHOWN) {
@@ -207,8 +202,7 @@ TEST(test_explain_has_a_choice_for_errors, SHOWN) {
     group.errors[EAST] = ERRORS_MANY;
     pass(east_sick, 5);
     explain();
-    expect_choices("look for the cause in the service, such as its last release or a dependency",
-                   NULL);
+    expect_choices(golden(1), NULL);
     group.is_better[WEST] = true;
     pass(east_sick, 5);
     explain();
@@ -223,7 +217,5 @@ TEST(test_a_paused_move_is_told_to_resume, SHOWN) {
     assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     assert_true(summary_has("To go on: noctuactl resume nocturnal"));
     explain();
-    expect_choices("let the move go on: noctuactl resume nocturnal",
-                   "stop, which may leave the service between two regions: noctuactl cancel "
-                   "nocturnal --reason \"...\"");
+    expect_choices("let the move go on: noctuactl resume nocturnal", golden(1));
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/concerns.h"
 #include "explain/ready.h"
@@ -142,10 +143,8 @@ TEST(test_a_cancelled_switchover_goes_on_as_a_switchover, SHOWN) {
     group.database[WEST].lag_ms = 60000;
     pass(all_up, 1);
     explain();
-    expect_text("choices.0",
-                "reverse: noctuactl failover nocturnal --to us-east-1 --reason \"...\"");
-    expect_text("choices.1", "continue, even if that loses writes: noctuactl failover nocturnal "
-                             "--to us-west-2 --skip replication_lag --reason \"...\"");
+    expect_text("choices.0", golden(1));
+    expect_text("choices.1", golden(2));
 
     group.database[WEST] = standby;
     assert_int_equal(group_override(&group, OVERRIDE_MAINTENANCE, "us-east-1", 0), CORE_OK);
@@ -158,8 +157,7 @@ TEST(test_a_cancelled_switchover_goes_on_as_a_switchover, SHOWN) {
     group.database[WEST] = standby;
     pass((const enum opinion_value[REGION_MAX]){OPINION_UP, OPINION_DOWN, OPINION_UP}, 2);
     explain();
-    expect_text("choices.0",
-                "reverse: noctuactl failover nocturnal --to us-east-1 --reason \"...\"");
+    expect_text("choices.0", golden(3));
 }
 
 /* After the switch, the newest writes are in the new region. */
@@ -174,8 +172,7 @@ TEST(test_the_way_back_from_a_cancelled_switchover_warns_of_lost_writes, SHOWN) 
     group.database[EAST] = unknown;
     pass(all_up, 1);
     explain();
-    expect_text("choices.0",
-                "continue: noctuactl failover nocturnal --to us-west-2 --reason \"...\"");
+    expect_text("choices.0", golden(1));
     assert_true(text_starts_with(json_string_value(at("choices.1")),
                                  "reverse, even if that loses writes: noctuactl failover"));
 }

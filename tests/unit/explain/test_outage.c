@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "explain/concerns.h"
 #include "base/text.h"
 #include "shown.h"
@@ -81,10 +82,7 @@ TEST(test_the_wait_for_down_goes_on_during_a_window, SHOWN) {
 TEST(test_the_window_runs, SHOWN) {
     let_east_die(12000);
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT));
-    expect_text("summary", "Users seem to get no service. us-east-1 is down. nocturnal moves to "
-                           "us-west-2 in 18s, and serves "
-                           "all users in about 80s. To stop it: "
-                           "noctuactl veto nocturnal --for 30m --reason \"...\"");
+    expect_text("summary", golden(1));
     expect_text("level", "now");
     assert_true(group_run(&group, WITHOUT_EAST, east_down, 40, 1000, is_moving));
     expect_alarms(EU, ALARM_BIT(ALARM_MOVING));
@@ -112,8 +110,7 @@ TEST(test_a_move_after_a_half_move, SHOWN) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     group.state->services[0].half_moved = true;
     show(document_status, LEADER_PLACE);
-    expect_text("concerns.0.text",
-                "epoch 2 is open, and an earlier move ended between two regions");
+    expect_text("concerns.0.text", golden(1));
 }
 
 TEST(test_the_witness_is_away, SHOWN) {
@@ -121,9 +118,7 @@ TEST(test_the_witness_is_away, SHOWN) {
     expect_alarms(EAST, 0);
     expect_text("concerns.0.word", "too few observers");
     show(document_nodes, LEADER_PLACE);
-    expect_text("sentence",
-                "Quorum 2 of 3. No failover starts by itself: too few regions vote. Losing "
-                "one more node stops commands, too.");
+    expect_text("sentence", golden(1));
     pass_seconds(WITHOUT_WITNESS, east_down, 40);
     expect_alarms(EAST, ALARM_BIT(ALARM_DOWN));
     expect_text("services.0.state", "looks-down");
@@ -131,8 +126,7 @@ TEST(test_the_witness_is_away, SHOWN) {
                            "move by itself: a move needs the votes "
                            "of 2 other regions and has 1, n3 doesn't vote. To move it: " FAILOVER);
     explain();
-    expect_text("headline",
-                "NOT MOVED: us-east-1 looks down, but no countdown to a failover has begun");
+    expect_text("headline", golden(2));
     expect_text("choices.0", FAILOVER);
 }
 
@@ -322,8 +316,7 @@ TEST(test_both_regions_are_down, SHOWN) {
         (void)TEXT_COPY(opinion->worst_code, "status 403");
     }
     expect_alarms(EU, ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_BLOCKED));
-    expect_text("concerns.0.text", "us-east-1 is down (check api: status 403), and nothing moves "
-                                   "by itself: us-west-2 is down, too (check api: status 403)");
+    expect_text("concerns.0.text", golden(1));
     show_service(document_service, LEADER_PLACE);
     expect_text("regions.0.worst.code", "status");
     expect_number("regions.0.worst.http_status", 403);

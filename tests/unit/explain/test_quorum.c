@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/group.h"
 #include "explain/words.h"
@@ -56,6 +57,5 @@ TEST(test_a_service_keeps_its_sentence_without_a_quorum, SHOWN) {
     facts.now_ms += 2 * QUORUM_RECENT_MS;
     assert_true(facts_is_cut_off(&facts));
     keep(document_service(&facts, 0));
-    expect_text("sentence",
-                "This node has no quorum, so it doesn't know whether the service moves.");
+    expect_text("sentence", golden(1));
 }

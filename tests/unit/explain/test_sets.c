@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "core/mongo_login.h"
 #include "explain/ready.h"
@@ -95,10 +96,7 @@ TEST(test_ready_warns_of_priorities, SHOWN_WITH_SET) {
     assert_null(ready_row("mongo priorities", "warning")); /* a move would change them */
     spec_of_set()->steer = MONGO_STEER_PRIMARY;
     assert_null(ready_row("mongo fence", "pass"));
-    assert_string_equal(
-        ready_row("mongo priorities", "warning"),
-        "e1:27017 (priority 2) would take the primary back from us-west-2, and `steer: primary` "
-        "changes no priority. Give all regions that may serve the same highest priority.");
+    assert_text_equal(ready_row("mongo priorities", "warning"), golden(1));
     set.members[W1].priority_milli = 2500;
     tell();
     assert_non_null(strstr(ready_row("mongo priorities", "warning"),
@@ -183,25 +181,18 @@ TEST(test_ready_with_a_set, SHOWN) {
     assert_null(ready_row("mongo majority", "warning")); /* 2+2+1 */
     set.members[X1].arbiter = true;                      /* it votes, and acknowledges no write */
     tell();
-    assert_string_equal(ready_row("mongo majority", "warning"),
-                        "without us-east-1 too few members with data are left for majority writes, "
-                        "and a person must approve the move. Use a member with data for each "
-                        "arbiter");
+    assert_text_equal(ready_row("mongo majority", "warning"), golden(1));
     set.members[X1].arbiter = false;
     set.members[X1].votes = false; /* 2+2: losing either is losing it */
     tell();
-    assert_string_equal(ready_row("mongo majority", "warning"),
-                        "without us-east-1 the replica set has no majority, and a person must "
-                        "approve the move. Use three regions with 2, 2 and 1 voters");
+    assert_text_equal(ready_row("mongo majority", "warning"), golden(2));
     set.members[W1].priority_milli = set.members[W2].priority_milli = 0;
     tell();
     assert_string_equal(ready_row("mongo members", "FAIL"), "none to elect in us-west-2");
     (void)TEXT_COPY(set.members[E2].trouble, "credentials");
     (void)TEXT_COPY(group.state->spec.services[0].mongo.write_check, "n.c");
     tell();
-    assert_string_equal(
-        ready_row("mongo login", "FAIL"),
-        "on n1, n2, n3: the login fails: event mongo_member in the node's log says why");
+    assert_text_equal(ready_row("mongo login", "FAIL"), golden(3));
     for (uint32_t n = 0; n < 3; n++) {
         group.reports[n]->login_faults[0] = n == 0 ? LOGIN_FAULT_ANONYMOUS : LOGIN_FAULT_SECRET;
     }
@@ -317,7 +308,7 @@ TEST(test_explain_tells_losses, SHOWN) {
     explain();
     expect_text("loss.text", "none acked w:majority; w:1 <=94s, ~12,300 writes");
     expect_text("to", "us-west-2");
-    expect_text("headline", "NOT MOVED: confirmed and replication_lag fail (22 of 24 gates pass)");
+    expect_text("headline", golden(1));
     expect_text("choices.2", "noctuactl failover nocturnal --to us-west-2 --skip replication_lag "
                              "--reason \"...\"");
     set_mode(MODE_ADVISE);

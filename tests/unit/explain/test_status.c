@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/page.h"
 #include "shown.h"
@@ -38,7 +39,7 @@ TEST(test_a_node_without_a_link_is_not_counted, SHOWN) {
     facts.links[0].up = false;
     keep(document_status(&facts));
     expect_number("nodes.seen", 2);
-    expect_text("summary", "n1 is silent, but the group has a quorum. The nodes: noctuactl nodes");
+    expect_text("summary", golden(1));
     expect_text("level", "know");
     keep(document_nodes(&facts));
     expect_text("nodes.0.role", "silent");
@@ -52,9 +53,8 @@ TEST(test_a_silent_witness_ends_automatic_failovers_at_once, SHOWN) {
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.links[2].up = false;
     keep(document_status(&facts));
-    expect_text("summary", "n3 is silent, so no failover would start by itself; your commands "
-                           "still work. The nodes: noctuactl nodes");
-    expect_text("outlook", "Too few regions vote: until more do, each failover needs a person.");
+    expect_text("summary", golden(1));
+    expect_text("outlook", golden(2));
     assert_int_equal(json_array_size(at("concerns")), 0);
 }
 
@@ -65,8 +65,7 @@ TEST(test_a_leader_that_has_just_lost_all_links, SHOWN) {
     facts.links[0].up = facts.links[2].up = false;
     keep(document_status(&facts));
     assert_int_equal(json_array_size(at("concerns")), 0);
-    expect_text("summary",
-                "n1, n3 are silent, so the group is losing its quorum. The nodes: noctuactl nodes");
+    expect_text("summary", golden(1));
     facts.quorum_contact_ms = facts.now_ms - 20000;
     keep(document_status(&facts));
     assert_non_null(strstr(json_string_value(at("summary")), "Start the silent nodes: n1, n3."));
@@ -179,9 +178,7 @@ TEST(test_status_of_slow_probes, SHOWN) {
     expect_text("services.0.if_active_died", "moves in 18s to 28s");
     assert_non_null(strstr(json_string_value(at("summary")), "to us-west-2 in 18s to 28s, "));
     show_service(document_service, LEADER_PLACE);
-    expect_text(
-        "sentence",
-        "The service moves to us-west-2 in 18s to 28s. A veto must come before 22:13:54 UTC.");
+    expect_text("sentence", golden(1));
     group.state->spec.services[0].policy.confirm_ms = 10000;
     show(document_status, LEADER_PLACE);
     assert_non_null(strstr(json_string_value(at("summary")), "to us-west-2 within 28s, "));
@@ -195,8 +192,7 @@ TEST(test_status_not_adopted, SHOWN) {
     expect_null("services.0.active");
     expect_null("spare_observers");
     show_service(document_service, LEADER_PLACE);
-    expect_text("sentence",
-                "Not adopted: the active region isn't known. noctuactl adopt nocturnal");
+    expect_text("sentence", golden(1));
     explain();
     expect_text("headline", "NOT MOVED: the service has not been adopted");
     expect_text("choices.0", "noctuactl adopt nocturnal --to us-east-1 --reason \"...\"");
@@ -230,13 +226,11 @@ TEST(test_service, SHOWN) {
     assert_int_equal(json_array_size(at("regions")), 2); /* the witness can't serve */
     expect_number("suspect.confirming_ms", 12000);
     expect_text("suspect.moves_to", "us-west-2");
-    expect_text("sentence",
-                "The service moves to us-west-2 in 18s. A veto must come before 22:13:54 UTC.");
+    expect_text("sentence", golden(1));
     /* A follower knows its own stopwatch, and no clocks. */
     show_service(document_service, 2);
     expect_number("suspect.confirming_ms", 12000);
-    expect_text("sentence",
-                "The service moves to us-west-2 in 18s. A veto must come before 22:13:54 UTC.");
+    expect_text("sentence", golden(2));
     /* Without a report about the window, it knows the age only of a window that has just opened. */
     group.reports[2]->windows[0] = (struct report_window){0};
     show_service(document_service, 2);
@@ -281,7 +275,7 @@ TEST(test_old_votes_are_not_shown_as_current, SHOWN) {
 /* A follower may lag behind the log, and reads no target. */
 TEST(test_only_the_leader_says_that_all_is_well, SHOWN) {
     show(document_status, EU);
-    expect_text("summary", "n3 knows of no problem, but it isn't the leader, which knows more.");
+    expect_text("summary", golden(1));
     expect_null("level");
 }
 
@@ -295,9 +289,7 @@ static void expect_blocked(const char *to, uint32_t gates, const char *text) {
 TEST(test_a_blocked_move_in_the_history, SHOWN) {
     expect_blocked("us-west-2", GATE_BIT(GATE_MODE) | GATE_BIT(GATE_PAUSED),
                    "to us-west-2: moves are paused (gate paused)");
-    expect_blocked("", GATE_BIT(GATE_COOLDOWN) | GATE_BIT(GATE_TARGET_HEALTHY),
-                   "to any region: the service has moved too recently (gate cooldown); the "
-                   "destination isn't healthy (gate target_healthy)");
+    expect_blocked("", GATE_BIT(GATE_COOLDOWN) | GATE_BIT(GATE_TARGET_HEALTHY), golden(1));
     for (enum gate gate = 0; gate < GATE_COUNT; gate++) {
         keep(document_event(&(struct event){.kind = EVENT_BLOCKED, .value = GATE_BIT(gate)}, 1));
         assert_non_null(strstr(json_string_value(at("text")), gate_word(gate)));
@@ -311,8 +303,7 @@ TEST(test_a_blocked_move_without_a_destination_leaves_the_cause_to_its_rows, SHO
                                    GATE_BIT(GATE_REPLICATION_LAG) | GATE_BIT(GATE_DATABASE_TARGET),
                           .lack_rows = 1 << 1};
     keep(document_event(&event, 1));
-    expect_text("text", "to any region: every region is ruled out; the service has moved too "
-                        "recently (gate cooldown)");
+    expect_text("text", golden(1));
     expect_text("rule_rows.0.row", "maintenance");
 }
 
@@ -328,7 +319,7 @@ TEST(test_modes, SHOWN) {
     expect_text("suspect.note", "approval-wanted");
     expect_text("sentence", "The service moves to us-west-2 when you approve.");
     explain();
-    expect_text("headline", "NOT MOVED YET: the service moves to us-west-2 when you approve");
+    expect_text("headline", golden(1));
     expect_text("choices.0", "noctuactl approve nocturnal --to us-west-2");
     set_mode(MODE_OBSERVE);
     (void)group_run(&group, WITHOUT_EAST, east_down, 1, 1000, NULL);
@@ -375,23 +366,18 @@ TEST(test_unmade_checks, SHOWN) {
     (void)TEXT_COPY(third->worst_check, "api");
     (void)TEXT_COPY(third->worst_code, "ca_file");
     show_service(document_service, LEADER_PLACE);
-    expect_text("concerns.0", "check api on n3: /etc/ca.pem can't be used as `ca`: event "
-                              "probe_file in the node's log says why");
-    expect_text("concerns.1", "check api on n1: /etc/client.key is encrypted: write it without "
-                              "a passphrase");
+    expect_text("concerns.0", golden(1));
+    expect_text("concerns.1", golden(2));
     expect_text("regions.0.worst.check", "api");
     expect_number("regions.0.worst.failing_ms", 0);
     (void)TEXT_COPY(third->worst_code, "ca_missing");
     (void)TEXT_COPY(first->worst_code, "key_other");
     show_service(document_service, LEADER_PLACE);
     expect_text("concerns.0", "check api on n3: /etc/ca.pem isn't there (`ca`)");
-    expect_text("concerns.1",
-                "check api on n1: /etc/client.key doesn't belong to the certificate in `cert`");
+    expect_text("concerns.1", golden(3));
     (void)TEXT_COPY(third->worst_code, "compressed");
     show_service(document_service, LEADER_PLACE);
-    expect_text("concerns.2",
-                "check api on n3: only the status is tested, because the answer is compressed: "
-                "let the server honour `Accept-Encoding: identity`");
+    expect_text("concerns.2", golden(4));
     third->failing_ms = 4000;
     (void)TEXT_COPY(third->worst_code, "timeout");
     show_service(document_service, LEADER_PLACE);

@@ -6,6 +6,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "golden.h"
+
 #define TEST_MAX 256
 
 static struct CMUnitTest tests[TEST_MAX];
@@ -34,5 +36,9 @@ int test_run_all(CMFixtureFunction set_up, CMFixtureFunction tear_down) {
         return EXIT_FAILURE;
     }
     int failed = _cmocka_run_group_tests("tests", tests, test_count, set_up, tear_down);
-    return failed == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
+    if (failed != 0) {
+        return EXIT_FAILURE;
+    }
+    /* Only a whole run shows which golden texts are in use. */
+    return getenv("ONLY_TEST") != NULL || golden_finish() ? EXIT_SUCCESS : EXIT_FAILURE;
 }
