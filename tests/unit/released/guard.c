@@ -35,6 +35,8 @@ static const struct excuse {
     {"follow_rulings", "execution_is_ruled(execution)", "it is the leader's policy"},
     {"ruling_limit_to_level", "level_has(level, ruling_fields[i].level)",
      "it is the leader's policy"},
+    {"read_gate", "state_has(a->state, row->feature)", "apply never evaluates all gates"},
+    {"choose_skips", "state_has(state, gate_rows[gate].feature)", "it prepares a command"},
     {"is_judged", "execution_is_ruled(execution)", "it prepares the leader's rule"},
     {"move_follows_standings", "execution_has_stages(execution)",
      "apply asks only about moves with stages; the executor asks about any"},
