@@ -156,6 +156,8 @@ SUITES = [
           [Script("tests/sim/mutants", tells=True)], targets=SIMULATOR, limit_s=HOURS_S),
     Suite("model", Tier.RELEASE, "every reachable state of the protocol's models, and wrong protocols",
           [Script("tests/model/check", counts=True)], packages="model", build=None, limit_s=900),
+    Suite("tidy-deep", Tier.RELEASE, "clang-tidy, whose static analyzer follows more paths",
+          [Script("tests/tidy --deep build/debug", tells=True)], packages="test tidy", targets="all", is_timeless=True),
     Suite("sim-long", Tier.RELEASE, "the set `long` of tests/sim/worlds",
           [worlds("long")], targets=SIMULATOR, is_timeless=True, limit_s=HOURS_S),
     Suite("sim-pairs", Tier.RELEASE, "worlds in which every pair of features and faults must meet",
