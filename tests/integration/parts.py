@@ -38,6 +38,10 @@ SHORT = {
     },
 }
 
+# `make test` has no time for the quick tests of these files. They test the test world, other tools of the tests, the
+# manual's lines for other programs, and rare settings.
+LATER = ["world/*", "project/test_jepsen_*", "project/test_real_servers_script.py", "manual/test_documented_query.py",
+         "manual/test_documented_pollers.py", "databases/test_redis_settings.py"]
 # The slow tests of these files are about rare faults, which CI leaves to the simulator.
 RARE = ["checks/test_reach.py", "databases/test_rds_faults.py",
         "disks/*", "dns/test_latch*", "dns/test_targets.py", "dns/test_users_way.py",
@@ -88,7 +92,7 @@ def home_of(test, has_first_parameters):
     if is_left_to_mongo(test):
         return "mongo"
     if has_first_parameters and not is_slow:
-        return "integration"
+        return "cases" if any(map(test.path.match, LATER)) else "integration"
     if is_left_to_postgres(test):
         return "postgres"
     # The tests of replica sets can run on simulated servers too.

@@ -89,7 +89,7 @@ SUITES = [
            Pytest("tests/k8s/test_chart.py"), Pytest("tests/terraform/test_module_source.py"), REAL_DEMO],
           packages="test real", servers="mongodb kubernetes helm moto tofu", targets=REAL_TARGETS, may_skip=False),
     Suite("sanitizers", Tier.CI, "under ASan and UBSan: unit tests, the fuzzers' corpora, quick tests marked so",
-          [Meson(), Pytest(f"NOCTUA_TESTS=sanitizers {INTEGRATION} --dist loadfile", QUICK_WORKERS)],
+          [Meson(without="slow"), Pytest(f"NOCTUA_TESTS=sanitizers {INTEGRATION} --dist loadfile", QUICK_WORKERS)],
           packages="test cases", build="asan"),
     Suite("tsan", Tier.CI, "the unit tests with threads, under ThreadSanitizer",
           [Meson(only="tsan")], build="tsan", targets="", limit_s=600),

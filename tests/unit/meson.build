@@ -1,8 +1,11 @@
-# Each of these tests takes over 8 s. `make test` leaves them to the suite "sanitizers", which runs
-# all unit tests.
+# `make test` runs every unit test, apart from those in two suites of meson (tests/suites/catalogue.py). CI runs the
+# suite "lengthy" only under the sanitizers, and the suite "slow" only without them.
+#
+# Each of these tests takes over 7 s.
 lengthy_tests = [
   'codec-state',
   'core_random',
+  'core_random_moves',
   'net_hostile',
   'net_peers',
   'operators-screens',

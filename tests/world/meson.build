@@ -147,7 +147,7 @@ foreach name : [
       '..' / 'unit' / 'world' / name + '_test.c',
       dependencies: [world_dep, cmocka_dep],
     ),
-    suite: 'unit',
+    suite: 'lengthy', # they test no part of the product
     timeout: 120,
   )
 endforeach
@@ -176,7 +176,7 @@ test(
     kubernetes_console,
     files('kubernetes' / 'transcripts.jsonl'),
   ],
-  suite: 'unit',
+  suite: 'slow',
   timeout: 120,
 )
 
@@ -192,7 +192,7 @@ foreach release : ['3.6', '4.4']
       files('mongo' / 'transcripts' / 'script.txt'),
       files('mongo' / 'transcripts' / 'not-modelled-' + release + '.txt'),
     ],
-    suite: 'unit',
+    suite: 'slow',
     timeout: 120,
   )
 endforeach

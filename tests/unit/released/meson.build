@@ -39,7 +39,7 @@ test(
     dependencies: recorded_log_dep,
   ),
   args: recorded_logs,
-  suite: 'unit',
+  suite: 'slow', # the sanitizers see the same logs in released-logs
   timeout: 300,
 )
 
