@@ -114,7 +114,7 @@ SUITES = [
                   + integration("disks/test_crashes.py", "disks/test_damage.py", "disks/test_disk_stall.py",
                                 "group/test_adopt_all.py", "group/test_recover.py"), CORES),
            Pytest("NOCTUA_SWEEP=xfs " + integration("disks/test_crashes.py", "group/test_recover.py"), CORES)],
-          packages="test cases", needs_root=True, limit_s=HOURS_S),
+          packages="test cases", servers="mongodb", needs_root=True, limit_s=HOURS_S),
     Suite("real", Tier.RELEASE, "the integration tests marked `real`, and the demo, on real servers",
           [Pytest(f"NOCTUA_TESTS=real {INTEGRATION}", CORES), REAL_DEMO], packages="test cases real",
           servers="mongodb mongo-tools mongosh kubernetes moto old-redis tofu", targets=REAL_TARGETS,
