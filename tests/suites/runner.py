@@ -199,6 +199,8 @@ class Run:
             result.output += lines[-40:]
             result.causes[f"the preparation of {suite.name}"] = "\n".join(lines[-15:])
             result.fail(f"see {error.args[0]}")
+        except (OSError, subprocess.CalledProcessError) as error:
+            result.fail(str(error))
         if result.skipped:
             result.notes.append(f"{result.skipped} skipped")
             result.failed += 0 if suite.may_skip else result.skipped

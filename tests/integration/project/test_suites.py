@@ -81,6 +81,7 @@ def test_a_failure_stops_no_other_suite_and_is_repeated_at_the_end(tree):
     ('Script("./check", counts=True)', "echo 2 passed, 0 failed; exit 1", "2 passed, 1 failed"),
     ('Script("./check")', "exit 77", "0 passed, 1 failed"),
     ('Script("./check", otherwise="true")', "exit 77", "1 passed, 0 failed"),
+    ('Script("./missing")', "", "0 passed, 1 failed"),
     ('Pytest("check")', "", "0 passed, 1 failed"),
 ])
 def test_only_a_check_that_has_run_passes(tree, step, text, closing):
