@@ -84,13 +84,14 @@ core_sources = files(
   'verdict/votes.c',
 )
 
+core_library = static_library(
+  'core',
+  core_sources,
+  include_directories: include_directories('.', 'include'),
+  dependencies: base_dep,
+)
 core_dep = declare_dependency(
-  link_with: static_library(
-    'core',
-    core_sources,
-    include_directories: include_directories('.', 'include'),
-    dependencies: base_dep,
-  ),
+  link_with: core_library,
   include_directories: include_directories('include'),
   dependencies: base_dep,
 )

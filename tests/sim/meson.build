@@ -114,22 +114,30 @@ sim_sources = files(
   'world_spec.c',
 )
 
-# The same names twice in one program: of this version's core only one is kept.
-core_of_sim = {'first': [], 'next': ['-DNOCTUA_NEXT']}
-foreach version, arguments : core_of_sim
-  core_of_sim += {
-    version: static_library(
-      'core_' + version + '_of_sim',
-      core_sources,
-      c_args: [arguments, '-fno-lto', '-Dstate_apply=core_' + version + '_apply'],
-      include_directories: include_directories('../../coordinator/core', '../../coordinator/core/include'),
-      dependencies: base_dep,
-    ),
-  }
-endforeach
+core_of_sim_include = include_directories('../../coordinator/core', '../../coordinator/core/include')
+core_next_of_sim = static_library(
+  'core_next_of_sim',
+  core_sources,
+  c_args: ['-DNOCTUA_NEXT', '-fno-lto', '-Dstate_apply=core_next_apply'],
+  include_directories: core_of_sim_include,
+  dependencies: base_dep,
+)
+
+# The same names twice in one program: of this version's core only one is kept. That takes machine
+# code, which the product's library lacks in a build with LTO.
+core_first_of_sim = core_library
+if get_option('b_lto')
+  core_first_of_sim = static_library(
+    'core_first_of_sim',
+    core_sources,
+    c_args: '-fno-lto',
+    include_directories: core_of_sim_include,
+    dependencies: base_dep,
+  )
+endif
 core_first_whole = custom_target(
   'core-first-whole.o',
-  input: core_of_sim['first'],
+  input: core_first_of_sim,
   output: 'core-first-whole.o',
   command: ['ld', '-r', '--whole-archive', '@INPUT@', '-o', '@OUTPUT@'],
 )
@@ -137,7 +145,13 @@ core_first = custom_target(
   'core-first.o',
   input: core_first_whole,
   output: 'core-first.o',
-  command: ['objcopy', '--keep-global-symbol=core_first_apply', '@INPUT@', '@OUTPUT@'],
+  command: [
+    'objcopy',
+    '--redefine-sym=state_apply=core_first_apply',
+    '--keep-global-symbol=core_first_apply',
+    '@INPUT@',
+    '@OUTPUT@',
+  ],
 )
 
 sim = executable(
@@ -155,6 +169,6 @@ sim = executable(
   ],
   c_args: '-DNOCTUA_NEXT',
   link_args: '-Wl,--wrap=rule_judge,--wrap=policy_next', # nights/random_rule.h
-  link_whole: [core_of_sim['next'], codec_next, noctuad_simulated],
+  link_whole: [core_next_of_sim, codec_next, noctuad_simulated],
   dependencies: [world_dep, noctuad_dependencies, executor_dep, raft_dep],
 )
