@@ -207,7 +207,7 @@ static void tell_people(uv_timer_t *timer) {
      * with a leader. The snapshot may name an active region that the service has since left. So if
      * catching up takes long, decide on alarms with a newer state, which is built from the whole
      * log on this node's disk. */
-    if (!facts.was_caught_up && facts.now_ms - node->began_ms >= ALARMS_HEARS_LEADER_MS) {
+    if (!facts.was_caught_up && facts.now_ms - node->began_ms >= PAGING_HEARS_LEADER_MS) {
         restart_shown_facts(node->publisher.restart, &facts);
         if (facts.leader_id == 0 && facts.state != node->state) {
             observer_probe_by_disk(&node->observer, facts.state);

@@ -10,12 +10,6 @@
 #include "explain/concerns.h"
 #include "explain/users.h"
 
-#define READINESS_EVERY_MS 5000 /* judging `not_ready` rehearses a move of every service */
-/* After this long, the probes have an opinion if they can form one at all. */
-#define HAS_PROBED_MS 60000
-#define RUNS_AGAIN_MS 12000 /* By this time, a full disk would have stopped the node again. */
-#define FROZEN_MS 5000      /* between two rounds */
-
 /* A node can judge these alarms without a quorum, and before it has caught up. */
 #define OWN_ALARMS                                                                                 \
     (ALARM_BIT(ALARM_NO_QUORUM) | ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_CERTIFICATE) |           \
@@ -122,7 +116,7 @@ static uint64_t choose_alarms(struct alarms *alarms, const struct facts *facts) 
         judged |= concerns_can_tell(facts, alarm, NONE_INDEX) ? ALARM_BIT(alarm) : 0;
     }
     uint64_t since_ms = facts->now_ms - alarms->readiness_ms;
-    if (since_ms >= READINESS_EVERY_MS || since_ms >= facts->page_after.not_ready_ms / 2) {
+    if (since_ms >= PAGING_READINESS_EVERY_MS || since_ms >= facts->page_after.not_ready_ms / 2) {
         alarms->readiness_ms = facts->now_ms;
     } else if ((judged & ALARM_BIT(ALARM_NOT_READY)) != 0) {
         incidents_skip(&alarms->incidents, ALARM_NOT_READY);
@@ -151,7 +145,7 @@ static bool is_incident_over(void *context, const struct incident_key *key) {
         if (word == LEADER_SAYS_OPEN || alarm_judge(key->alarm) == ALARM_BY_LEADER) {
             return word == LEADER_SAYS_OVER;
         }
-        if (word == LEADER_IS_SILENT && running_ms < ALARMS_HEARS_LEADER_MS) {
+        if (word == LEADER_IS_SILENT && running_ms < PAGING_HEARS_LEADER_MS) {
             return false;
         }
     }
@@ -159,7 +153,7 @@ static bool is_incident_over(void *context, const struct incident_key *key) {
         (!has_quorum(facts) && key->alarm != ALARM_DOWN)) {
         return false;
     }
-    if (key->alarm == ALARM_DOWN && has_quorum(facts) && running_ms >= HAS_PROBED_MS) {
+    if (key->alarm == ALARM_DOWN && has_quorum(facts) && running_ms >= PAGING_HAS_PROBED_MS) {
         return concerns_can_tell(facts, key->alarm, NONE_INDEX);
     }
     return text_starts_with(key->subject, INCIDENT_REGION_PREFIX)
@@ -197,7 +191,7 @@ static void on_mark_handled(uv_work_t *work, int status) {
  * second process that was started by mistake pages too. */
 static void check_last_word(struct alarms *alarms, uint64_t now_ms) {
     if (alarms->is_checking ||
-        (!alarms->was_paged && now_ms - alarms->last_word_ms < RUNS_AGAIN_MS)) {
+        (!alarms->was_paged && now_ms - alarms->last_word_ms < PAGING_RUNS_ON_MS)) {
         return;
     }
     if (alarms->was_paged) {
@@ -229,8 +223,8 @@ void alarms_begin(struct alarms *alarms, uint64_t now_ms) {
  * a node must first listen. */
 static bool is_thawing(struct alarms *alarms, uint64_t now_ms) {
     bool has_judged = alarms->round_ms != 0 && alarms->round_ms >= alarms->thawed_ms;
-    if (has_judged && now_ms - alarms->round_ms >= FROZEN_MS) {
-        alarms->thawed_ms = now_ms + ALARMS_HEARS_LEADER_MS;
+    if (has_judged && now_ms - alarms->round_ms >= PAGING_FROZEN_MS) {
+        alarms->thawed_ms = now_ms + PAGING_HEARS_LEADER_MS;
     }
     alarms->round_ms = now_ms;
     return now_ms < alarms->thawed_ms;
@@ -240,7 +234,7 @@ void alarms_judge(struct alarms *alarms, const struct facts *facts) {
     if (is_thawing(alarms, facts->now_ms)) {
         return;
     }
-    bool has_just_begun = facts->now_ms - alarms->incidents.began_ms < ALARMS_HEARS_LEADER_MS;
+    bool has_just_begun = facts->now_ms - alarms->incidents.began_ms < PAGING_HEARS_LEADER_MS;
     pager_set_follows(alarms->pager, !facts->leads && (has_quorum(facts) || has_just_begun));
     struct alarm_round round = {alarms, facts, choose_alarms(alarms, facts)};
     incident_memory_inherit(alarms, facts);

@@ -10,9 +10,6 @@
 #include "notify/alarms.h"
 #include "replica/replica.h"
 
-#define SHARE_EVERY_MS 2000
-#define HEARD_FRESH_MS 10000
-
 static bool is_same_text(const struct buffer *a, const struct buffer *b) {
     return a->size_bytes == b->size_bytes && memcmp(a->data, b->data, a->size_bytes) == 0;
 }
@@ -76,7 +73,7 @@ void incident_memory_inherit(struct alarms *alarms, const struct facts *facts) {
 
 enum leaders_word incident_memory_leaders_word(const struct incident_memory *memory,
                                                const struct incident_key *key, uint64_t now_ms) {
-    if (memory->heard_from == 0 || now_ms - memory->heard_ms >= HEARD_FRESH_MS) {
+    if (memory->heard_from == 0 || now_ms - memory->heard_ms >= PAGING_LEADER_ACTS_MS) {
         return LEADER_IS_SILENT;
     }
     for (uint32_t i = 0; i < memory->heard.count; i++) {
@@ -140,7 +137,7 @@ void incident_memory_share(struct alarms *alarms, const struct facts *facts) {
     codec_begin_incidents(&text);
     pager_each(alarms->pager, encode_unless_own, &text);
     codec_end_incidents(&text);
-    if (!text.failed && (facts->now_ms - memory->shared_ms >= SHARE_EVERY_MS ||
+    if (!text.failed && (facts->now_ms - memory->shared_ms >= PAGING_SHARE_EVERY_MS ||
                          !is_same_text(&text, &memory->shared))) {
         for (uint32_t n = 0; n < facts->state->node_count; n++) {
             if (facts->state->nodes[n].id != facts->leader_id) {

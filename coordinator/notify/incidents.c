@@ -11,12 +11,8 @@
 #include "base/allocate.h"
 #include "base/text.h"
 
-#define OUTAGE_GAP_MS 10000 /* an outage ends after this long without a cause */
-#define JUST_STARTED_MS 20000
-#define LEADER_FIRST_MS 3000
 #define REPEATS_MAX 6      /* so a changed outlook is paged within about five minutes */
 #define CALL_REPEATS_MAX 2 /* ... and a changed call to act within 20 s */
-#define REPEATS_FORGOTTEN_MS 600000
 /* The limits for the parts of a region's page; the field `services` has all names. */
 #define EXAMPLE_MAX_BYTES 300
 #define NAMES_END_BYTES 500
@@ -174,7 +170,7 @@ static struct outage_memory *note_outage(struct incidents *incidents,
      * the outage is older than the process. An earlier process has then paged it, unless that
      * process has left the page owed. */
     bool is_inherited = outage->since_ms == now_ms &&
-                        now_ms - incidents->began_ms < JUST_STARTED_MS &&
+                        now_ms - incidents->began_ms < PAGING_JUST_STARTED_MS &&
                         !is_page_owed(incidents, cause);
     /* The alarm `errors` pages before `suspect`, so it counts as the outage's page. */
     const struct watch *errors = find_watch(incidents, ALARM_ERRORS, cause->service);
@@ -217,7 +213,7 @@ static void keep_line(struct watch *watch, const struct incident_cause *cause) {
  * keeps changing is paged ever more seldom, unless a move is announced. */
 static uint64_t steady_ms(const struct watch *watch, const struct incident_cause *cause) {
     uint32_t most = cause->announces ? 0 : cause->wakes ? CALL_REPEATS_MAX : REPEATS_MAX;
-    return (uint64_t)INCIDENTS_OUTLOOK_MS << (watch->repeats < most ? watch->repeats : most);
+    return (uint64_t)PAGING_CHANGE_STEADY_MS << (watch->repeats < most ? watch->repeats : most);
 }
 
 /* Sets `has_news` if the cause differs so much from what was paged that the page is repeated. */
@@ -231,7 +227,7 @@ static void note_change(struct watch *watch, const struct incident_cause *cause,
     bool is_same =
         gist.outlook == watch->paged.outlook &&
         (watch->phase == WATCH_GROUPED || text_equal(gist.command, watch->paged.command));
-    watch->repeats = now_ms - watch->repeated_ms < REPEATS_FORGOTTEN_MS ? watch->repeats : 0;
+    watch->repeats = now_ms - watch->repeated_ms < PAGING_REMEMBERED_MS ? watch->repeats : 0;
     if (!stays || cause->is_hidden || is_same) {
         watch->outlook_ms = now_ms;
     }
@@ -259,7 +255,7 @@ void incidents_note(struct incidents *incidents, const struct incident_cause *ca
         /* The outage has outlasted a veto, and no move is coming. A rejection doesn't count here,
          * because it also ends when the region begins to recover. */
         bool resumes = cause->alarm == ALARM_DOWN && !cause->is_vetoed && !cause->is_hidden &&
-                       now_ms < outage->vetoed_ms + INCIDENTS_GONE_MS;
+                       now_ms < outage->vetoed_ms + PAGING_GONE_MS;
         since_ms = resumes ? outage->since_ms : now_ms;
     }
     struct watch *watch = note_watch(incidents, cause->alarm, cause->service, since_ms);
@@ -436,11 +432,11 @@ static void assign_incident(struct incidents *incidents, struct watch *watch, ui
     struct crowd crowd = crowd_of(incidents, watch);
     bool is_inherited = crowd.grouped_count == 0 && pager_is_open(incidents->pager, &crowd.key);
     bool is_young =
-        crowd.grouped_count > 0 && crowd.first_due_ms < crowd.grouped_ms + INCIDENTS_JOIN_MS;
+        crowd.grouped_count > 0 && crowd.first_due_ms < crowd.grouped_ms + PAGING_JOIN_MS;
     bool is_together = is_young || crowd.waiting_count > INCIDENTS_ALONE_MAX;
     bool gathers = (watch->is_crowded || is_together) && !is_inherited &&
-                   now_ms - crowd.last_due_ms < INCIDENTS_GATHER_MS &&
-                   now_ms - crowd.first_due_ms < INCIDENTS_GATHER_MAX_MS;
+                   now_ms - crowd.last_due_ms < PAGING_GATHER_MS &&
+                   now_ms - crowd.first_due_ms < PAGING_GATHER_MAX_MS;
     if (gathers) {
         return;
     }
@@ -459,7 +455,7 @@ static void split_off_if_few_remain(const struct incidents *incidents, struct wa
         watch->few_ms = 0;
     } else if (watch->few_ms == 0) {
         watch->few_ms = now_ms;
-    } else if (now_ms - watch->few_ms >= INCIDENTS_SPLIT_OFF_MS) {
+    } else if (now_ms - watch->few_ms >= PAGING_SPLIT_OFF_MS) {
         watch->phase = WATCH_ALONE;
         watch->paged = watch->of_line;
     }
@@ -485,15 +481,15 @@ static void forget_ended_causes(struct incidents *incidents, uint64_t now_ms) {
          * is about to join it. */
         watch->noted_ms = watch->is_noted ? now_ms : watch->noted_ms;
         bool is_in_gap = watch->phase != WATCH_ALONE && watch->due_ms != 0 &&
-                         now_ms - watch->noted_ms < INCIDENTS_GONE_MS;
+                         now_ms - watch->noted_ms < PAGING_GONE_MS;
         if (watch->is_noted || watch->is_due || is_in_gap) {
             TAILQ_INSERT_TAIL(&incidents->watches, watch, link);
         } else {
             free(watch);
         }
     }
-    if (now_ms >= OUTAGE_GAP_MS) {
-        forget_outages_before(incidents, now_ms - OUTAGE_GAP_MS + 1);
+    if (now_ms >= PAGING_OUTAGE_GAP_MS) {
+        forget_outages_before(incidents, now_ms - PAGING_OUTAGE_GAP_MS + 1);
     }
 }
 
@@ -544,7 +540,8 @@ static void set_urgency(struct incidents *incidents, struct watch *watch, uint64
  * node, so a page that can wait must not get ahead of the leader's page. */
 static bool awaits_leader(const struct incidents *incidents, const struct watch *watch,
                           uint64_t now_ms) {
-    if (watch->phase != WATCH_WAITS || watch->leads || now_ms - watch->due_ms >= LEADER_FIRST_MS) {
+    if (watch->phase != WATCH_WAITS || watch->leads ||
+        now_ms - watch->due_ms >= PAGING_LEADER_FIRST_MS) {
         return false;
     }
     const struct wake wake = wake_of(incidents, watch, now_ms);
@@ -617,7 +614,7 @@ static void end_if_over(void *context, const struct incident *incident) {
     /* After a person's answer, there is no doubt that the cause is gone. */
     const struct outage_memory *outage = find_outage(ending->incidents, incident->key.subject);
     bool is_gone = pager_note_gone(ending->incidents->pager, &incident->key, ending->now_ms) >=
-                       INCIDENTS_GONE_MS ||
+                       PAGING_GONE_MS ||
                    (outage != NULL && outage->declined_ms == ending->now_ms);
     if (is_gone && ending->is_over(ending->context, &incident->key)) {
         pager_end(ending->incidents->pager, &incident->key);

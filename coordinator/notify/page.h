@@ -58,7 +58,8 @@ struct pager {
     TAILQ_HEAD(, page) pages; /* oldest first */
     uint32_t page_count;
     uint32_t sending_count[INCIDENT_RECEIVER_COUNT];
-    uint64_t echo_until_ms[ALARM_COUNT]; /* ECHO_MS after this node last ended the alarm */
+    uint64_t
+        echo_until_ms[ALARM_COUNT]; /* PAGING_LEADER_ACTS_MS after this node last ended the alarm */
     struct pager_refusal refusals[INCIDENT_RECEIVER_COUNT];
     void (*save)(void *context); /* see pager_set_saver; may be NULL */
     void *save_context;

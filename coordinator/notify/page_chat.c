@@ -3,8 +3,6 @@
  * chat knows (incident_memory.c). Another node speaks only if the leader evidently doesn't. */
 #include "page.h"
 
-#define LEADER_TELLS_MS 10000 /* longer than an election, and than the leader's first retries */
-
 static bool is_about_this_node(const struct page *page) {
     return alarm_judge(page->incident.key.alarm) == ALARM_BY_ONE;
 }
@@ -14,7 +12,7 @@ bool page_chat_is_ours(const struct page *page, uint64_t now_ms) {
         return true;
     }
     return page->incident.holds && page->incident.known[INCIDENT_CHAT] == INCIDENT_UNTOLD &&
-           now_ms - page->begun_ms >= LEADER_TELLS_MS;
+           now_ms - page->begun_ms >= PAGING_LEADER_ACTS_MS;
 }
 
 static const struct incident *find_incident(const struct incident_list *list,

@@ -12,22 +12,8 @@
 #include "base/text.h"
 #include "page.h"
 
-#define LOOK_EVERY_MS 500
 #define SENDING_MAX 16 /* requests to one receiver at once */
-/* The beginning of an inherited incident is sent again, because another node may have ended the
- * incident meanwhile. The pager waits this long first, because a node with a full disk restarts
- * every few seconds and would repeat the page each time. */
-#define INHERITED_AGAIN_MS 12000
-/* Followers end an incident when they hear that the leader has none. If the leader begins it again
- * within this time, a follower's end may arrive last, so the beginning is sent once more. */
-#define ECHO_MS 10000
-/* The times of pager_note_call. A call to act... */
-#define CALL_NEW_MS 120000  /* is new after this long without one */
-#define CALL_GAP_MS 2000    /* counts as unbroken through a gap of this length */
-#define CALL_STEADY_MS 4000 /* wakes the person after this long */
-#define CALL_LEFT_MS 10000  /* counts, on a follower, as sent by the leader after this long */
 #define WAKE_TRIES 2
-#define LEADER_WAKES_MS 4000 /* after that, a follower acts on a rise in urgency itself */
 
 static const char *const receiver_words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook",
                                                                     "slack"};
@@ -311,8 +297,10 @@ void pager_begin(struct pager *pager, const struct incident_key *key, const char
     page->services = services == NULL ? NULL : allocate_text(services);
     page->edition++;
     page->incident.holds = true;
+    /* Followers end an incident when they hear that the leader has none. If the leader begins it
+     * again soon, a follower's end may arrive last, so the beginning is sent once more. */
     if (now_of(pager) < pager->echo_until_ms[key->alarm]) {
-        page->again_ms = now_of(pager) + INHERITED_AGAIN_MS;
+        page->again_ms = now_of(pager) + PAGING_RUNS_ON_MS;
     }
     LOG_EVENT(ALARM, LOG_TEXT("alarm", alarm_word(key->alarm)), LOG_TEXT("service", key->subject),
               LOG_TEXT("detail", page->detail));
@@ -335,8 +323,9 @@ void pager_inherit(struct pager *pager, const struct incident *incident) {
         if (page->incident.known[r] == INCIDENT_UNTOLD) {
             page->incident.known[r] = incident->known[r];
         }
+        /* The beginning is sent again, because another node may have ended the incident. */
         if (incident->known[r] == INCIDENT_TOLD && r != INCIDENT_CHAT) {
-            page->again_ms = now_of(pager) + INHERITED_AGAIN_MS;
+            page->again_ms = now_of(pager) + PAGING_RUNS_ON_MS;
         }
     }
 }
@@ -368,7 +357,8 @@ void pager_set_urgency(struct pager *pager, const struct incident_key *key, enum
         page->rose_ms = rises ? now_ms : 0;
         repeat_beginning(page);
     }
-    bool is_overdue = page->rose_ms != 0 && (leads || now_ms - page->rose_ms >= LEADER_WAKES_MS);
+    bool is_overdue =
+        page->rose_ms != 0 && (leads || now_ms - page->rose_ms >= PAGING_LEADER_REOPENS_MS);
     if (is_overdue || (falls && leads)) {
         wake(page);
     }
@@ -386,19 +376,19 @@ bool pager_note_call(struct pager *pager, const struct incident_key *key, bool l
     if (page == NULL || page->edition == 0) {
         return false;
     }
-    bool has_begun = page->call_ms == 0 || now_ms - page->call_ms > CALL_GAP_MS;
+    bool has_begun = page->call_ms == 0 || now_ms - page->call_ms > PAGING_CALL_GAP_MS;
     page->call_since_ms = has_begun ? now_ms : page->call_since_ms;
     page->call_ms = now_ms;
     uint64_t lasts_ms = now_ms - page->call_since_ms;
     if (page->is_fresh) {
         page->call = CALL_SENT; /* the incident's beginning wakes the person */
-    } else if (lasts_ms < CALL_STEADY_MS) {
+    } else if (lasts_ms < PAGING_CALL_STEADY_MS) {
         return false;
-    } else if (now_ms - page->lasted_ms >= CALL_NEW_MS) {
+    } else if (now_ms - page->lasted_ms >= PAGING_CALL_NEW_MS) {
         page->call = CALL_OWED;
     }
     page->lasted_ms = now_ms;
-    if (!leads && page->call == CALL_OWED && lasts_ms >= CALL_LEFT_MS) {
+    if (!leads && page->call == CALL_OWED && lasts_ms >= PAGING_LEADER_ACTS_MS) {
         page->call = CALL_LEFT;
     }
     if (!leads || page->call == CALL_SENT) {
@@ -423,7 +413,7 @@ void pager_end(struct pager *pager, const struct incident_key *key) {
     if (page != NULL && page->incident.holds) {
         page->incident.holds = false;
         if (alarm_judge(key->alarm) == ALARM_BY_LEADER) {
-            pager->echo_until_ms[key->alarm] = now_of(pager) + ECHO_MS;
+            pager->echo_until_ms[key->alarm] = now_of(pager) + PAGING_LEADER_ACTS_MS;
         }
         LOG_EVENT(ALARM_OVER, LOG_TEXT("alarm", alarm_word(key->alarm)),
                   LOG_TEXT("service", key->subject));
@@ -530,7 +520,7 @@ struct pager *pager_create(uv_loop_t *loop, const struct clock *clock, const cha
     TAILQ_INIT(&pager->pages);
     (void)uv_timer_init(loop, &pager->timer);
     pager->timer.data = pager;
-    (void)uv_timer_start(&pager->timer, on_look, LOOK_EVERY_MS, LOOK_EVERY_MS);
+    (void)uv_timer_start(&pager->timer, on_look, PAGING_SEND_EVERY_MS, PAGING_SEND_EVERY_MS);
     return pager;
 }
 

@@ -8,8 +8,6 @@
 #include "base/text.h"
 
 #define WAKES_MAX (WAKES_FREE + 1)
-#define KEPT_MS 86400000
-#define ANNOUNCED_MS 90000 /* a person who was woken for a countdown expects its move this long */
 
 #define SAYS_DOWN (ALARM_BIT(ALARM_SUSPECT) | ALARM_BIT(ALARM_DOWN) | ALARM_BIT(ALARM_BLOCKED))
 #define OF_OUTAGES (SAYS_DOWN | ALARM_BIT(ALARM_ERRORS) | ALARM_BIT(ALARM_MOVING))
@@ -54,9 +52,9 @@ bool wakes_allow(const struct wakes *wakes, const struct pager *pager, const str
     if (own == NULL || (OF_OUTAGES & alarm) == 0) {
         return true;
     }
-    bool has_free_wake = !is_within(own->woken_ms[WAKES_FREE - 1], WAKES_WINDOW_MS, now_ms);
-    bool has_last_wake = !is_within(own->woken_ms[WAKES_MAX - 1], WAKES_WINDOW_MS, now_ms);
-    bool expects_move = is_within(own->announced_ms, ANNOUNCED_MS, now_ms) &&
+    bool has_free_wake = !is_within(own->woken_ms[WAKES_FREE - 1], PAGING_REMEMBERED_MS, now_ms);
+    bool has_last_wake = !is_within(own->woken_ms[WAKES_MAX - 1], PAGING_REMEMBERED_MS, now_ms);
+    bool expects_move = is_within(own->announced_ms, PAGING_EXPECTS_MOVE_MS, now_ms) &&
                         is_any_open(own->said_moves, pager, wake->key);
     bool knows_of_outage = is_any_open(own->said_stays, pager, wake->key);
     if (wake->key.alarm == ALARM_MOVING) {
@@ -71,7 +69,7 @@ bool wakes_allow(const struct wakes *wakes, const struct pager *pager, const str
         return !wake->has_waited || !knows_of_outage;
     }
     bool is_in_new_region = own->has_moved && !wake->has_waited;
-    bool is_serious = wake->lasted_ms >= WAKES_LASTING_MS || wake->needs_action;
+    bool is_serious = wake->lasted_ms >= PAGING_LASTING_MS || wake->needs_action;
     bool is_news = wake->announces ? !expects_move : !knows_of_outage;
     return (alarm & SAYS_DOWN) != 0 &&
            (is_in_new_region || (has_last_wake && is_serious && is_news));
@@ -101,7 +99,7 @@ void wakes_count(struct wakes *wakes, const struct wake *wake, uint64_t now_ms) 
     if ((OF_OUTAGES & alarm) == 0) {
         return;
     }
-    forget_idle_services(wakes, now_ms > KEPT_MS ? now_ms - KEPT_MS : 0);
+    forget_idle_services(wakes, now_ms > PAGING_WAKES_KEPT_MS ? now_ms - PAGING_WAKES_KEPT_MS : 0);
     struct service_wakes *own = find_service(wakes, wake->key.subject);
     if (own == NULL) {
         own = allocate_zeroed(sizeof *own);

@@ -219,7 +219,7 @@ TEST(owed_pages_of_a_region_share_one_incident, set_up, tear_down) {
 
 TEST(five_services_have_five_incidents, set_up, tear_down) {
     add_many(ALARM_BLOCKED, 1, 5);
-    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    pass(PAGING_GATHER_MS + LOOK_MS);
     assert_got("+blocked/s1 +blocked/s2 +blocked/s3 +blocked/s4 +blocked/s5 ");
 }
 
@@ -228,7 +228,7 @@ TEST(a_regions_countdown_names_a_command_for_that_region, set_up, tear_down) {
     scene.causes[1].announces = scene.causes[3].announces = true;
     scene.causes[1].moves_wall_ms = 90000;
     scene.causes[3].moves_wall_ms = 20000;
-    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    pass(PAGING_GATHER_MS + LOOK_MS);
     assert_non_null(strstr(last_text("summary"), "test: 6 services: s4. "));
     assert_non_null(strstr(last_text("summary"), "To stop the moves: noctuactl maintenance " EAST));
 }
@@ -279,7 +279,7 @@ TEST(a_page_is_sent_again_when_its_outlook_stays_changed, set_up, tear_down) {
     pass(10000);
     assert_got("+suspect/shop ");
     cause->outlook = 0; /* as in an election */
-    pass(INCIDENTS_OUTLOOK_MS - LOOK_MS);
+    pass(PAGING_CHANGE_STEADY_MS - LOOK_MS);
     cause->outlook = 5;
     pass(10000);
     assert_got("");
@@ -290,7 +290,7 @@ TEST(a_page_is_sent_again_when_its_outlook_stays_changed, set_up, tear_down) {
     assert_string_equal(last_text("summary"), "test: north");
     for (uint32_t flip = 0; flip < 20; flip++) {
         cause->outlook = 6 + flip % 2;
-        pass(INCIDENTS_OUTLOOK_MS + 2 * LOOK_MS);
+        pass(PAGING_CHANGE_STEADY_MS + 2 * LOOK_MS);
     }
     assert_got("");
 }
@@ -322,7 +322,7 @@ TEST(a_wake_outlasts_a_receiver_that_is_down, set_up, tear_down) {
     assert_got("+errors/shop ");
     scene.answer = (struct http_response){.error.code = ERROR_UNAVAILABLE};
     ask_for_action(cause);
-    pass(INCIDENTS_OUTLOOK_MS + 4 * LOOK_MS);
+    pass(PAGING_CHANGE_STEADY_MS + 4 * LOOK_MS);
     scene.answer = (struct http_response){.sent = true, .status = 202};
     pass(5000);
     assert_got("+errors/shop -errors/shop +errors/shop ");
@@ -465,14 +465,14 @@ TEST(a_cause_that_vanishes_for_a_moment_keeps_its_incident, set_up, tear_down) {
     assert_got("+blocked/shop ");
     for (int gap = 0; gap < 3; gap++) {
         scene.cause_count = 0;
-        pass(INCIDENTS_GONE_MS);
+        pass(PAGING_GONE_MS);
         add(ALARM_BLOCKED, "shop")->line = "another text";
         pass(10000);
         assert_got("+blocked/shop ");
         assert_string_equal(last_text("summary"), "test: another text");
     }
     scene.cause_count = 0;
-    pass(INCIDENTS_GONE_MS + LOOK_MS);
+    pass(PAGING_GONE_MS + LOOK_MS);
     assert_got("-blocked/shop ");
 }
 
@@ -481,12 +481,12 @@ TEST(six_services_one_after_the_other_have_one, set_up, tear_down) {
         add_many(ALARM_SUSPECT, i, 1);
         pass(1000);
     }
-    pass(INCIDENTS_GATHER_MS);
+    pass(PAGING_GATHER_MS);
     assert_got("+suspect/region:" EAST " ");
     assert_non_null(strstr(last_text("summary"), EAST ": s1, s2, s3, s4, s5, s6; "));
     assert_string_equal(last_text("region"), EAST);
     add_many(ALARM_SUSPECT, 7, 1);
-    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    pass(PAGING_GATHER_MS + LOOK_MS);
     assert_got("+suspect/region:" EAST " ");
     assert_int_equal(last_service_count(), 7);
     scene.cause_count = 0;
@@ -498,7 +498,7 @@ TEST(a_later_outage_is_not_hidden_in_the_regions, set_up, tear_down) {
     add_many(ALARM_APPROVAL_WANTED, 1, 6);
     pass(600000);
     add(ALARM_APPROVAL_WANTED, "shop")->is_crowded = true;
-    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    pass(PAGING_GATHER_MS + LOOK_MS);
     assert_got("+approval_wanted/region:" EAST " +approval_wanted/shop ");
 }
 
@@ -506,11 +506,11 @@ TEST(a_service_that_stays_behind_gets_its_own, set_up, tear_down) {
     add_many(ALARM_APPROVAL_WANTED, 1, 8);
     pass(60000);
     scene.cause_count = 1;
-    pass(INCIDENTS_SPLIT_OFF_MS);
+    pass(PAGING_SPLIT_OFF_MS);
     assert_got("+approval_wanted/region:" EAST " ");
     pass(LOOK_MS);
     assert_non_null(strstr(scene.got, "+approval_wanted/s1 "));
-    pass(INCIDENTS_GONE_MS);
+    pass(PAGING_GONE_MS);
     assert_non_null(strstr(scene.got, "-approval_wanted/region:" EAST " "));
 }
 
@@ -528,7 +528,7 @@ TEST(the_longest_names_are_all_listed, set_up, tear_down) {
         (void)snprintf(name, sizeof name, "%063u", i);
         add(ALARM_SUSPECT, name);
     }
-    pass(INCIDENTS_GATHER_MS + LOOK_MS);
+    pass(PAGING_GATHER_MS + LOOK_MS);
     assert_int_equal(last_service_count(), 64);
     assert_non_null(strstr(last_text("summary"), " more; noctuactl status"));
 }
@@ -573,7 +573,7 @@ TEST(an_end_follows_only_a_beginning_that_may_have_arrived, set_up, tear_down) {
         add(ALARM_DOWN, "shop");
         pass(LOOK_MS);
         scene.cause_count = 0;
-        pass(INCIDENTS_GONE_MS + LOOK_MS);
+        pass(PAGING_GONE_MS + LOOK_MS);
         scene.answer = accepted;
         pass(60000);
         assert_true(sent ? strstr(scene.got, "+down/shop -down/shop ") != NULL

@@ -132,7 +132,7 @@ TEST(errors_leave_the_last_wake_to_a_long_countdown, set_up, tear_down) {
     pass(120000);
     assert_int_equal(scene.wake_count, 2);
     suspect->alarm = ALARM_SUSPECT;
-    pass(WAKES_LASTING_MS + 1000);
+    pass(PAGING_LASTING_MS + 1000);
     assert_int_equal(scene.wake_count, 3);
     (void)add_on_leader(ALARM_MOVING);
     pass(10000);
@@ -153,7 +153,7 @@ TEST(a_regions_crash_loop_wakes_twice_too, set_up, tear_down) {
 TEST(an_outage_that_lasts_wakes_once_more, set_up, tear_down) {
     (void)crash(4);
     (void)add_on_leader(ALARM_DOWN);
-    pass(WAKES_LASTING_MS - 1000);
+    pass(PAGING_LASTING_MS - 1000);
     assert_int_equal(scene.wake_count, 2);
     pass(2000);
     assert_int_equal(scene.wake_count, 3);

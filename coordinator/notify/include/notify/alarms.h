@@ -6,7 +6,8 @@
  *   incidents.c          waits until a concern has lasted, and groups the services of a region
  *   wakes.c              keeps one trouble from waking a person again and again
  *   incident_memory.c    keeps open incidents beyond this process and beyond this leader
- *   pager.c              delivers the pages */
+ *   pager.c              delivers the pages
+ *   notify/times.h       has all their waits and limits of time */
 #ifndef NOTIFY_ALARMS_H
 #define NOTIFY_ALARMS_H
 
@@ -47,9 +48,6 @@ struct alarms {
     uv_work_t last_word_work;
     bool is_checking, was_paged; /* another thread has `was_paged` while `is_checking` */
 };
-
-/* A node that has run for this long has heard from the leader, if there is one. */
-#define ALARMS_HEARS_LEADER_MS 5000
 
 void alarms_begin(struct alarms *alarms, uint64_t now_ms);
 /* Begins and ends incidents. Call this function twice a second. */

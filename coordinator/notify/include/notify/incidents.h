@@ -14,21 +14,6 @@
 #include "notify/wakes.h"
 
 #define INCIDENTS_ALONE_MAX 5
-/* The checks find a region's services down one after the other, so each service waits this long for
- * the next failure before it pages. The whole wait is limited to INCIDENTS_GATHER_MAX_MS. */
-#define INCIDENTS_GATHER_MS 3000
-#define INCIDENTS_GATHER_MAX_MS 8000
-/* A service that fails more than this long after the start of its region's incident has an outage
- * of its own. */
-#define INCIDENTS_JOIN_MS 30000
-/* The last few services of a region's incident get their own incidents after this time. */
-#define INCIDENTS_SPLIT_OFF_MS 20000
-/* An incident ends only when its cause has been gone for this long. A cause often vanishes for a
- * moment: in an election, when a node catches up, or between two confirm windows. */
-#define INCIDENTS_GONE_MS 3000
-/* An open page is sent again when its outlook or its command has differed for this long, which
- * outlasts an election. */
-#define INCIDENTS_OUTLOOK_MS 5000
 
 /* A concern that pages. */
 struct incident_cause {

@@ -15,6 +15,7 @@
 
 #include "base/clock.h"
 #include "codec/incident_codec.h"
+#include "notify/times.h"
 
 #define PAGER_TEXT_SIZE 512
 #define PAGER_DETAIL_SIZE 768 /* with its words and the node, below PagerDuty's 1024 a summary */

@@ -1,6 +1,6 @@
 /* Keeps one trouble from waking a person again and again. A service in a crash loop raises the same
  * alarms every minute, and the person knows of it after the first ones. So after WAKES_FREE urgent
- * pages about a service's outages within WAKES_WINDOW_MS, further ones can wait, with these
+ * pages about a service's outages within PAGING_REMEMBERED_MS, further ones can wait, with these
  * exceptions:
  *
  * - An outage that lasts, and that no open urgent page describes, wakes the person once more.
@@ -16,9 +16,7 @@
 
 #include "notify/pager.h"
 
-#define WAKES_WINDOW_MS 600000
 #define WAKES_FREE 2
-#define WAKES_LASTING_MS 60000 /* an outage that lasts this long is no hiccup */
 
 struct wakes {
     LIST_HEAD(, service_wakes) services;
