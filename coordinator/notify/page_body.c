@@ -30,16 +30,15 @@ static void set_subject(json_t *object, const struct page *page) {
     (void)json_object_set_new(object, "services", services);
 }
 
-static json_t *pagerduty_body(const struct delivery *delivery, const char *key,
+static json_t *pagerduty_body(const struct page *page, bool begins, const char *key,
                               const char *summary) {
     static const char *const severities[URGENCY_COUNT] = {"critical", "warning", "info"};
-    const struct page *page = delivery->page;
     const struct pager *pager = page->pager;
     json_t *body = json_object();
     json_set_text(body, "routing_key", pager->receivers.pagerduty_key);
-    json_set_text(body, "event_action", action_of(delivery));
+    json_set_text(body, "event_action", action_word(begins));
     json_set_text(body, "dedup_key", key);
-    if (delivery->sends_beginning) {
+    if (begins) {
         json_t *payload = json_object();
         json_t *details = json_object();
         json_set_text(payload, "summary", summary);
@@ -56,12 +55,12 @@ static json_t *pagerduty_body(const struct delivery *delivery, const char *key,
     return body;
 }
 
-static json_t *webhook_body(const struct delivery *delivery, const char *key, const char *summary) {
-    const struct page *page = delivery->page;
+static json_t *webhook_body(const struct page *page, bool begins, const char *key,
+                            const char *summary) {
     const struct pager *pager = page->pager;
     char at[CLOCK_TEXT_SIZE];
     json_t *body = json_object();
-    json_set_text(body, "action", action_of(delivery));
+    json_set_text(body, "action", action_word(begins));
     json_set_text(body, "alarm", alarm_word(page->incident.key.alarm));
     json_set_text(body, "urgency", urgency_word(page->incident.urgency));
     json_set_text(body, "key", key);
@@ -73,25 +72,23 @@ static json_t *webhook_body(const struct delivery *delivery, const char *key, co
     return body;
 }
 
-static json_t *chat_body(const struct delivery *delivery, const char *key, const char *summary) {
+static json_t *chat_body(const struct page *page, bool begins, const char *key,
+                         const char *summary) {
     static const char *const labels[URGENCY_COUNT] = {"URGENT", "can wait", "no action needed"};
-    const struct page *page = delivery->page;
     char text[KEY_SIZE + SUMMARY_SIZE + 64] = "";
-    if (delivery->sends_beginning) {
+    if (begins) {
         (void)TEXT_APPEND(text, "[%s] %s\nAlarm: %s", labels[page->incident.urgency], summary, key);
     } else {
         (void)TEXT_APPEND(text, "[resolved] The alarm %s has ended.", key);
     }
     /* A move's last text says how it has ended. Other alarms' texts are out of date by then. */
-    if (!delivery->sends_beginning && page->incident.key.alarm == ALARM_MOVING &&
-        page->detail[0] != '\0') {
+    if (!begins && page->incident.key.alarm == ALARM_MOVING && page->detail[0] != '\0') {
         (void)TEXT_APPEND(text, "\n%s", page->detail);
     }
     return text_for_slack(text);
 }
 
-json_t *page_body(const struct delivery *delivery) {
-    const struct page *page = delivery->page;
+json_t *page_body(const struct page *page, enum incident_receiver receiver, bool begins) {
     const struct pager *pager = page->pager;
     enum alarm alarm = page->incident.key.alarm;
     const char *subject = page->incident.key.subject;
@@ -108,9 +105,9 @@ json_t *page_body(const struct delivery *delivery) {
         (void)snprintf(summary, sizeof summary, "%s: %s", pager->cluster, detail);
     }
     (void)text_clean(summary); /* the receiver refuses text that isn't UTF-8 */
-    if (delivery->receiver == INCIDENT_CHAT) {
-        return chat_body(delivery, key, summary);
+    if (receiver == INCIDENT_CHAT) {
+        return chat_body(page, begins, key, summary);
     }
-    return delivery->receiver == INCIDENT_PAGERDUTY ? pagerduty_body(delivery, key, summary)
-                                                    : webhook_body(delivery, key, summary);
+    return receiver == INCIDENT_PAGERDUTY ? pagerduty_body(page, begins, key, summary)
+                                          : webhook_body(page, begins, key, summary);
 }

@@ -39,21 +39,22 @@ void pager_hear_leader(struct pager *pager, const struct incident_list *list) {
     struct page *page;
     TAILQ_FOREACH(page, &pager->pages, link) {
         struct incident *own = &page->incident;
-        if (is_about_this_node(page) || page->deliveries[INCIDENT_CHAT].sending) {
+        struct delivery *chat = &page->deliveries[INCIDENT_CHAT];
+        if (is_about_this_node(page) || delivery_is_under_way(chat)) {
             continue;
         }
         const struct incident *leaders = find_incident(list, &own->key);
         page->rose_ms = leaders != NULL && has_leader_woken(page, leaders) ? 0 : page->rose_ms;
         if (leaders != NULL && leaders->known[INCIDENT_CHAT] == INCIDENT_TOLD) {
-            own->known[INCIDENT_CHAT] = INCIDENT_TOLD;
+            delivery_note(chat, ON_LEADER_TOLD);
             own->has_told_chat = false;
         } else if (!own->has_told_chat &&
                    (leaders == NULL || leaders->known[INCIDENT_CHAT] == INCIDENT_UNTOLD) &&
                    own->known[INCIDENT_CHAT] != INCIDENT_UNTOLD) {
             /* The leader has sent the end. If the cause lasts here, the leader may find it again.
              */
-            own->known[INCIDENT_CHAT] = INCIDENT_UNTOLD;
-            page->begun_ms = clock_boottime_ms(&pager->clock);
+            delivery_note(chat, ON_LEADER_ENDED);
+            page->begun_ms = pager_now_ms(pager);
         }
     }
 }

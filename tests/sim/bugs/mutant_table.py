@@ -504,9 +504,9 @@ MUTANTS |= {
         ["no silent outage (30)"],
         [("coordinator/notify/pager.c", "if (alarm_judge(key->alarm) == ALARM_BY_LEADER) {",
           "if (alarm_judge(key->alarm) == ALARM_BY_LEADER || key->alarm == ALARM_DOWN) {"),
-         ("coordinator/notify/pager.c", "    bool was_begun = page->edition != 0;\n",
+         ("coordinator/notify/pager.c", "    bool was_begun = page_has_text(page);\n",
           "    if (key->alarm == ALARM_DOWN && pager->echo_until_ms[ALARM_DOWN] != 0) {\n        return;\n    }\n"
-          "    bool was_begun = page->edition != 0;\n")],
+          "    bool was_begun = page_has_text(page);\n")],
         options=("--wild",),
     ),
     "slot-again": Mutant(

@@ -94,7 +94,8 @@ diagrams = executable(
   'diagrams',
   'diagrams.c',
   'rule_page.c',
-  include_directories: include_directories('../../../coordinator/core'),
+  '../../../coordinator/notify/page_machines.c',
+  include_directories: include_directories('../../../coordinator/core', '../../../coordinator/notify'),
   dependencies: core_dep,
 )
 internals_folder = meson.project_source_root() / 'docs/internals'

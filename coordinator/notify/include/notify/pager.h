@@ -5,6 +5,7 @@
  * receiver was told. It sends until both agree: at least once, in order, with backoff. A receiver
  * gets an end only if it may have got the beginning. An incident has the same deduplication key on
  * every node. Nothing here fails the node, and only the saver may block. On the main loop.
+ * docs/internals/state-machines.md shows the states of a delivery.
  * Source: PagerDuty, "Events API v2 Overview" and "Send an Alert Event" (202; 400: never again with
  * the same body; 429 and 5xx: later). */
 #ifndef NOTIFY_PAGER_H
@@ -50,14 +51,14 @@ void pager_begin_again(struct pager *pager, const struct incident_key *key, cons
                        const char *services);
 /* Sets the urgency of an incident. Call this function in each round, after pager_begin; without it,
  * an incident is urgent. PagerDuty keeps the urgency with which an incident has begun. So if the
- * urgency changes, the node that `leads` ends the incident, and begins it anew. After a rise, a
+ * urgency changes, the node that `leads` reopens the incident (see below). After a rise, a
  * follower does so too, unless the leader's list soon shows that the leader has. */
 void pager_set_urgency(struct pager *pager, const struct incident_key *key, enum urgency urgency,
                        bool leads);
 /* Notes, in each round, that the incident calls on a person to act. A new text in an open incident
- * wakes nobody. So if such a call is new and has lasted a few seconds, receivers get the incident's
- * end, and then its beginning: a *wake*. A call is new if the incident has had no lasting one for
- * two minutes. Only the node that `leads` sends the end, or each node would wake the person.
+ * wakes nobody. So if such a call is new and has lasted a few seconds, the node that `leads`
+ * *reopens* the incident: receivers get its end, and then its beginning. A call is new if the
+ * incident has had no lasting one for two minutes.
  *
  * Returns true if the caller must now pass the present text to pager_begin_again. */
 bool pager_note_call(struct pager *pager, const struct incident_key *key, bool leads);
