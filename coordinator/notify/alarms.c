@@ -75,36 +75,20 @@ static void note_concern(void *context, const struct concern *concern) {
         incidents_skip_service(&round->alarms->incidents, concern->alarm, service);
         return;
     }
-    bool of_region = of_service && concern->region < state->spec.region_count;
-    char line[PAGER_DETAIL_SIZE] = "";
-    size_t statement_length = say_users(round, concern, line);
-    statement_length += concern_line(round->facts, concern, line + statement_length,
-                                     sizeof line - statement_length);
-    const struct incident_cause cause = {
-        .alarm = concern->alarm,
-        .service = service,
-        .region = of_region ? state->spec.regions[concern->region].name : "",
-        .is_crowded = of_region && is_crowded(state, concern->region),
-        .page_after_ms = concern->page_after_ms,
-        .urgency = concern->urgency,
-        .is_imminent = concern->is_imminent,
-        .told_once = concern->told_once,
-        .is_vetoed = concern->is_vetoed,
-        .news = concern->news,
-        .announces = concern->announces,
-        .moves_wall_ms = concern->moves_wall_ms,
-        .outlook = concern->outlook,
-        .wakes = concern->needs_action && !concern->hidden,
-        .leads = round->facts->leads,
-        .is_hidden = concern->hidden,
-        .url_works = of_service && has_quorum(round->facts) &&
-                     outage_url_works(&state->services[concern->service].outage),
-        .may_lose_writes =
-            of_service && state->services[concern->service].ruling.may_have_unseen_writes,
-        .is_region_empty = concern->is_region_empty,
-        .line = line,
-        .statement_length = statement_length,
-    };
+    struct incident_cause cause = {.concern = *concern, .leads = round->facts->leads};
+    (void)TEXT_COPY(cause.service, service);
+    if (of_service) {
+        const struct service *s = &state->services[concern->service];
+        cause.url_works = has_quorum(round->facts) && outage_url_works(&s->outage);
+        cause.may_have_unseen_writes = s->ruling.may_have_unseen_writes;
+    }
+    if (of_service && concern->region < state->spec.region_count) {
+        (void)TEXT_COPY(cause.region, region_name(state, concern->region));
+        cause.is_crowded = is_crowded(state, concern->region);
+    }
+    size_t length = say_users(round, concern, cause.line);
+    cause.statement_length = length + concern_line(round->facts, concern, cause.line + length,
+                                                   sizeof cause.line - length);
     incidents_note(&round->alarms->incidents, &cause, round->facts->now_ms);
 }
 

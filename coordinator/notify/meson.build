@@ -8,6 +8,8 @@ notify_dep = declare_dependency(
     'delivery.c',
     'incident_file.c',
     'incident_memory.c',
+    'incident_outages.c',
+    'incident_regions.c',
     'incident_saver.c',
     'incidents.c',
     'last_word.c',

@@ -61,7 +61,7 @@ bool wakes_allow(const struct wakes *wakes, const struct pager *pager, const str
         /* A move that takes long stays as it has begun. Other alarms say if it goes wrong. */
         return !wake->has_waited && (has_free_wake || !expects_move);
     }
-    if (wake->is_imminent && !expects_move) {
+    if (wake->cause->concern.is_imminent && !expects_move) {
         return true;
     }
     if (has_free_wake) {
@@ -69,8 +69,8 @@ bool wakes_allow(const struct wakes *wakes, const struct pager *pager, const str
         return !wake->has_waited || !knows_of_outage;
     }
     bool is_in_new_region = own->has_moved && !wake->has_waited;
-    bool is_serious = wake->lasted_ms >= PAGING_LASTING_MS || wake->needs_action;
-    bool is_news = wake->announces ? !expects_move : !knows_of_outage;
+    bool is_serious = wake->lasted_ms >= PAGING_LASTING_MS || cause_calls_to_act(wake->cause);
+    bool is_news = wake->cause->concern.announces ? !expects_move : !knows_of_outage;
     return (alarm & SAYS_DOWN) != 0 &&
            (is_in_new_region || (has_last_wake && is_serious && is_news));
 }
@@ -109,10 +109,11 @@ void wakes_count(struct wakes *wakes, const struct wake *wake, uint64_t now_ms) 
     memmove(&own->woken_ms[1], own->woken_ms, sizeof own->woken_ms - sizeof own->woken_ms[0]);
     own->woken_ms[0] = now_ms;
     if ((alarm & SAYS_DOWN) != 0) { /* the newest page counts */
+        bool announces = wake->cause->concern.announces;
         own->has_moved = false;
-        own->announced_ms = wake->announces ? now_ms : 0;
-        own->said_moves = wake->announces ? alarm : 0;
-        own->said_stays = wake->announces ? 0 : own->said_stays | alarm;
+        own->announced_ms = announces ? now_ms : 0;
+        own->said_moves = announces ? alarm : 0;
+        own->said_stays = announces ? 0 : own->said_stays | alarm;
     }
 }
 

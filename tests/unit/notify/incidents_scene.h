@@ -24,7 +24,6 @@ static struct scene {
     struct pager *pager;
     struct incidents incidents;
     struct incident_cause causes[CAUSE_MAX];
-    char names[CAUSE_MAX][NAME_SIZE];
     size_t cause_count;
     bool can_tell;
     struct http_response answer; /* to every request */
@@ -115,7 +114,7 @@ static inline void configure(const char *url) {
 static inline void pass(uint64_t ms) {
     for (uint64_t end_ms = scene.now_ms + ms; scene.now_ms < end_ms; scene.now_ms += LOOK_MS) {
         for (size_t i = 0; i < scene.cause_count; i++) {
-            if (scene.causes[i].alarm != ALARM_NONE) {
+            if (scene.causes[i].concern.alarm != ALARM_NONE) {
                 incidents_note(&scene.incidents, &scene.causes[i], scene.now_ms);
             }
         }
@@ -156,14 +155,11 @@ static inline int tear_down(void **state) {
 }
 
 static inline struct incident_cause *add(enum alarm alarm, const char *service) {
-    char *name = scene.names[scene.cause_count];
     struct incident_cause *cause = &scene.causes[scene.cause_count++];
-    assert_true(text_copy(name, NAME_SIZE, service));
-    *cause = (struct incident_cause){.alarm = alarm,
-                                     .service = name,
-                                     .region = EAST,
-                                     .line = name,
-                                     .statement_length = strlen(name)};
+    *cause = (struct incident_cause){
+        .concern.alarm = alarm, .region = EAST, .statement_length = strlen(service)};
+    assert_true(TEXT_COPY(cause->service, service));
+    assert_true(TEXT_COPY(cause->line, service));
     return cause;
 }
 

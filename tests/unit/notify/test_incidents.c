@@ -11,7 +11,7 @@ TEST(a_second_outage_has_its_own_incident, set_up, tear_down) {
     pass(LOOK_MS);
     assert_got("+approval_wanted/shop ");
     assert_string_equal(last_text("service"), "shop");
-    staging->alarm = ALARM_NONE;
+    staging->concern.alarm = ALARM_NONE;
     pass(60000);
     assert_got("-approval_wanted/staging ");
     assert_int_equal(incidents_alarms(&scene.incidents, "shop"), ALARM_BIT(ALARM_APPROVAL_WANTED));
@@ -20,11 +20,11 @@ TEST(a_second_outage_has_its_own_incident, set_up, tear_down) {
 
 TEST(a_cause_pages_after_its_time_without_a_break, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_NOT_READY, "shop");
-    cause->page_after_ms = 10000;
+    cause->concern.page_after_ms = 10000;
     pass(9000);
-    cause->alarm = ALARM_NONE;
+    cause->concern.alarm = ALARM_NONE;
     pass(LOOK_MS);
-    cause->alarm = ALARM_NOT_READY;
+    cause->concern.alarm = ALARM_NOT_READY;
     pass(9000);
     assert_got("");
     incidents_skip(&scene.incidents, ALARM_NOT_READY);
@@ -35,15 +35,15 @@ TEST(a_cause_pages_after_its_time_without_a_break, set_up, tear_down) {
 
 static void pass_undecided(const struct incident_cause *cause, uint64_t ms) {
     for (uint64_t end_ms = scene.now_ms + ms; scene.now_ms < end_ms; scene.now_ms += LOOK_MS) {
-        incidents_skip_service(&scene.incidents, cause->alarm, cause->service);
+        incidents_skip_service(&scene.incidents, cause->concern.alarm, cause->service);
         incidents_settle(&scene.incidents, scene.now_ms, is_over, NULL);
     }
 }
 
 TEST(an_undecided_cause_starts_no_delay_and_interrupts_none, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_PRIMARY_ELSEWHERE, "shop");
-    cause->region = "";
-    cause->page_after_ms = 60000;
+    (void)TEXT_COPY(cause->region, "");
+    cause->concern.page_after_ms = 60000;
     pass_undecided(cause, 120000);
     pass(40000);
     pass_undecided(cause, 30000);
@@ -59,12 +59,13 @@ TEST(a_vetoed_outage_that_was_paged_pages_no_more, set_up, tear_down) {
     pass(60000);
     struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
     pass(2000);
-    cause->alarm = ALARM_DOWN;
-    cause->told_once = cause->is_vetoed = true;
-    cause->page_after_ms = 30000; /* counts from the outage's beginning, not from the veto's end */
+    cause->concern.alarm = ALARM_DOWN;
+    cause->concern.told_once = cause->concern.is_vetoed = true;
+    cause->concern.page_after_ms =
+        30000; /* counts from the outage's beginning, not from the veto's end */
     pass(600000);
     assert_got("+suspect/shop -suspect/shop ");
-    cause->told_once = cause->is_vetoed = false; /* the veto has run out */
+    cause->concern.told_once = cause->concern.is_vetoed = false; /* the veto has run out */
     pass(LOOK_MS);
     assert_got("+down/shop ");
 }
@@ -74,13 +75,13 @@ TEST(an_answer_that_lapses_with_its_outage_pages_nobody, set_up, tear_down) {
     pass(60000);
     struct incident_cause *cause = add(ALARM_APPROVAL_WANTED, "shop");
     pass(2000);
-    cause->alarm = ALARM_DOWN;
-    cause->page_after_ms = 30000;
+    cause->concern.alarm = ALARM_DOWN;
+    cause->concern.page_after_ms = 30000;
     for (int is_vetoed = 0; is_vetoed < 2; is_vetoed++) {
-        cause->told_once = true;
-        cause->is_vetoed = is_vetoed;
+        cause->concern.told_once = true;
+        cause->concern.is_vetoed = is_vetoed;
         pass(60000);
-        cause->told_once = false;
+        cause->concern.told_once = false;
         pass(10000);
     }
     assert_got("+approval_wanted/shop -approval_wanted/shop ");
@@ -88,7 +89,7 @@ TEST(an_answer_that_lapses_with_its_outage_pages_nobody, set_up, tear_down) {
 
 TEST(a_vetoed_outage_that_was_not_paged_pages_once, set_up, tear_down) {
     pass(60000);
-    add(ALARM_DOWN, "shop")->told_once = true;
+    add(ALARM_DOWN, "shop")->concern.told_once = true;
     pass(600000);
     assert_got("+down/shop ");
 }
@@ -100,18 +101,18 @@ TEST(the_page_of_a_move_that_was_given_up_silences_nothing, set_up, tear_down) {
     pass(2000);
     scene.cause_count = 1; /* the first outage is over */
     pass(20000);
-    add(ALARM_DOWN, "shop")->told_once = true;
+    add(ALARM_DOWN, "shop")->concern.told_once = true;
     pass(2000);
     assert_got("+move_turned/shop +suspect/shop -suspect/shop +down/shop ");
 }
 
 static struct incident_cause *add_vetoed_outage_with_errors(void) {
     struct incident_cause *down = add(ALARM_DOWN, "shop");
-    down->told_once = true;
-    down->page_after_ms = 30000;
+    down->concern.told_once = true;
+    down->concern.page_after_ms = 30000;
     struct incident_cause *errors = add(ALARM_ERRORS, "shop");
-    errors->region = "";
-    errors->page_after_ms = 3000;
+    (void)TEXT_COPY(errors->region, "");
+    errors->concern.page_after_ms = 3000;
     return down;
 }
 
@@ -123,7 +124,7 @@ TEST(a_vetoed_outage_that_paged_errors_pages_no_more, set_up, tear_down) {
     scene.cause_count = 1;
     pass(600000);
     assert_got("+errors/shop -errors/shop ");
-    down->told_once = false; /* the veto has run out */
+    down->concern.told_once = false; /* the veto has run out */
     pass(31000);
     assert_got("+down/shop ");
 }
@@ -138,14 +139,14 @@ TEST(errors_that_were_not_paged_silence_nothing, set_up, tear_down) {
 }
 
 TEST(a_restart_does_not_page_a_vetoed_outage_again, set_up, tear_down) {
-    add(ALARM_DOWN, "shop")->told_once = true;
+    add(ALARM_DOWN, "shop")->concern.told_once = true;
     pass(600000);
     assert_got("");
 }
 
 TEST(a_restart_does_not_repeat_a_page_from_before_the_veto, set_up, tear_down) {
     inherit(ALARM_DOWN, "shop", INCIDENT_TOLD);
-    add(ALARM_DOWN, "shop")->told_once = true;
+    add(ALARM_DOWN, "shop")->concern.told_once = true;
     pass(600000);
     assert_got("-down/shop ");
 }
@@ -153,8 +154,8 @@ TEST(a_restart_does_not_repeat_a_page_from_before_the_veto, set_up, tear_down) {
 TEST(a_restart_sends_the_undelivered_page_of_a_vetoed_outage, set_up, tear_down) {
     inherit(ALARM_DOWN, "shop", INCIDENT_UNTOLD);
     inherit(ALARM_DOWN, "blog", INCIDENT_MAYBE_TOLD);
-    add(ALARM_DOWN, "shop")->told_once = true;
-    add(ALARM_DOWN, "blog")->told_once = true;
+    add(ALARM_DOWN, "shop")->concern.told_once = true;
+    add(ALARM_DOWN, "blog")->concern.told_once = true;
     pass(600000);
     assert_got("+down/shop +down/blog ");
 }
@@ -179,8 +180,8 @@ static bool is_down_open(const char *service) {
 static void add_vetoed_outages(unsigned count) {
     add_many(ALARM_DOWN, 1, count);
     for (size_t i = 0; i < count; i++) {
-        scene.causes[i].told_once = true;
-        scene.causes[i].page_after_ms = 30000;
+        scene.causes[i].concern.told_once = true;
+        scene.causes[i].concern.page_after_ms = 30000;
     }
 }
 
@@ -225,9 +226,9 @@ TEST(five_services_have_five_incidents, set_up, tear_down) {
 
 TEST(a_regions_countdown_names_a_command_for_that_region, set_up, tear_down) {
     add_many(ALARM_MOVE_SOON, 1, 6);
-    scene.causes[1].announces = scene.causes[3].announces = true;
-    scene.causes[1].moves_wall_ms = 90000;
-    scene.causes[3].moves_wall_ms = 20000;
+    scene.causes[1].concern.announces = scene.causes[3].concern.announces = true;
+    scene.causes[1].concern.moves_wall_ms = 90000;
+    scene.causes[3].concern.moves_wall_ms = 20000;
     pass(PAGING_GATHER_MS + LOOK_MS);
     assert_non_null(strstr(last_text("summary"), "test: 6 services: s4. "));
     assert_non_null(strstr(last_text("summary"), "To stop the moves: noctuactl maintenance " EAST));
@@ -237,9 +238,9 @@ TEST(a_regions_page_is_repeated_when_an_outage_gets_worse, set_up, tear_down) {
     add_many(ALARM_APPROVAL_WANTED, 1, 6);
     pass(60000);
     assert_got("+approval_wanted/region:" EAST " ");
-    scene.causes[2].news = scene.causes[4].news = 7;
+    scene.causes[2].concern.news = scene.causes[4].concern.news = 7;
     scene.causes[2].url_works = true;
-    scene.causes[3].may_lose_writes = true;
+    scene.causes[3].may_have_unseen_writes = true;
     pass(60000);
     assert_got("+approval_wanted/region:" EAST " ");
     assert_string_equal(last_text("summary"),
@@ -253,8 +254,8 @@ TEST(a_regions_page_about_finished_failovers_names_the_maintenance, set_up, tear
     add_many(ALARM_MOVING, 1, 6);
     pass(10000);
     assert_null(strstr(last_text("summary"), "maintenance"));
-    scene.causes[3].news = 2;
-    scene.causes[3].is_region_empty = true;
+    scene.causes[3].concern.news = 2;
+    scene.causes[3].concern.is_region_empty = true;
     pass(LOOK_MS);
     assert_non_null(strstr(last_text("summary"), "noctuactl maintenance " EAST " --for 12h"));
 }
@@ -262,7 +263,7 @@ TEST(a_regions_page_about_finished_failovers_names_the_maintenance, set_up, tear
 TEST(a_regions_incident_outlasts_a_gap_although_its_alarm_has_a_delay, set_up, tear_down) {
     add_many(ALARM_DOWN, 1, 6);
     for (size_t i = 0; i < 6; i++) {
-        scene.causes[i].page_after_ms = 30000;
+        scene.causes[i].concern.page_after_ms = 30000;
     }
     pass(60000);
     assert_got("+down/region:" EAST " ");
@@ -275,30 +276,32 @@ TEST(a_regions_incident_outlasts_a_gap_although_its_alarm_has_a_delay, set_up, t
 
 TEST(a_page_is_sent_again_when_its_outlook_stays_changed, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
-    cause->outlook = 5;
+    cause->concern.outlook = 5;
     pass(10000);
     assert_got("+suspect/shop ");
-    cause->outlook = 0; /* as in an election */
+    cause->concern.outlook = 0; /* as in an election */
     pass(PAGING_CHANGE_STEADY_MS - LOOK_MS);
-    cause->outlook = 5;
+    cause->concern.outlook = 5;
     pass(10000);
     assert_got("");
-    *cause = (struct incident_cause){
-        .alarm = ALARM_SUSPECT, .service = "shop", .region = EAST, .outlook = 7, .line = "north"};
+    *cause = (struct incident_cause){.concern = {.alarm = ALARM_SUSPECT, .outlook = 7},
+                                     .service = "shop",
+                                     .region = EAST,
+                                     .line = "north"};
     pass(60000);
     assert_got("+suspect/shop ");
     assert_string_equal(last_text("summary"), "test: north");
     for (uint32_t flip = 0; flip < 20; flip++) {
-        cause->outlook = 6 + flip % 2;
+        cause->concern.outlook = 6 + flip % 2;
         pass(PAGING_CHANGE_STEADY_MS + 2 * LOOK_MS);
     }
     assert_got("");
 }
 
 static void ask_for_action(struct incident_cause *cause) {
-    cause->outlook++;
-    cause->wakes = cause->leads = true;
-    cause->line = "needs you";
+    cause->concern.outlook++;
+    cause->concern.needs_action = cause->leads = true;
+    (void)TEXT_COPY(cause->line, "needs you");
     cause->statement_length = strlen(cause->line);
 }
 
@@ -307,7 +310,7 @@ TEST(an_outlook_that_needs_action_wakes_the_person_again, set_up, tear_down) {
     pass(10000);
     assert_got("+errors/shop ");
     for (int change = 0; change < 6; change++) { /* they delay ordinary changes by minutes */
-        cause->outlook++;
+        cause->concern.outlook++;
         pass(400000);
         assert_got("+errors/shop ");
     }
@@ -360,9 +363,9 @@ TEST(a_wake_outlasts_an_election, set_up, tear_down) {
     ask_for_action(cause);
     cause->leads = false;
     pass(3000);
-    cause->alarm = ALARM_NONE;
+    cause->concern.alarm = ALARM_NONE;
     pass(2 * LOOK_MS);
-    cause->alarm = ALARM_ERRORS;
+    cause->concern.alarm = ALARM_ERRORS;
     cause->leads = true;
     pass(60000);
     assert_got("-errors/shop +errors/shop ");
@@ -370,21 +373,21 @@ TEST(a_wake_outlasts_an_election, set_up, tear_down) {
 
 TEST(a_call_to_act_wakes_only_if_it_lasts_and_is_new, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_ERRORS, "shop");
-    cause->wakes = cause->leads = true;
+    cause->concern.needs_action = cause->leads = true;
     for (int change = 0; change < 10; change++) { /* the beginning has woken the person */
-        cause->outlook++;
-        cause->wakes = !cause->wakes || change == 0;
+        cause->concern.outlook++;
+        cause->concern.needs_action = !cause->concern.needs_action || change == 0;
         pass(60000);
     }
-    cause->wakes = false;
+    cause->concern.needs_action = false;
     pass(180000);
-    cause->wakes = true;
+    cause->concern.needs_action = true;
     pass(LOOK_MS);
-    cause->wakes = false;
+    cause->concern.needs_action = false;
     pass(20000);
     assert_null(strchr(scene.got, '-'));
     scene.got[0] = '\0';
-    cause->wakes = true;
+    cause->concern.needs_action = true;
     pass(20000);
     assert_got("-errors/shop +errors/shop ");
 }
@@ -393,27 +396,27 @@ TEST(a_call_that_was_too_short_to_be_paged_hides_no_later_one, set_up, tear_down
     struct incident_cause *cause = add(ALARM_ERRORS, "shop");
     cause->leads = true;
     pass(2 * LOOK_MS);
-    cause->wakes = true;
+    cause->concern.needs_action = true;
     pass(LOOK_MS);
-    cause->wakes = false;
+    cause->concern.needs_action = false;
     pass(100000);
     assert_got("+errors/shop ");
     ask_for_action(cause);
     pass(4500);
     assert_got("-errors/shop ");
-    cause->outlook++; /* in the round after the wake */
-    cause->wakes = false;
-    cause->line = "calm again";
+    cause->concern.outlook++; /* in the round after the wake */
+    cause->concern.needs_action = false;
+    (void)TEXT_COPY(cause->line, "calm again");
     pass(60000);
     assert_non_null(strstr(last_text("summary"), "calm again"));
 }
 
 TEST(a_page_is_sent_again_when_its_command_stays_changed, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_APPROVAL_WANTED, "shop");
-    cause->line = "shop; approve --to a";
+    (void)TEXT_COPY(cause->line, "shop; approve --to a");
     pass(10000);
     assert_got("+approval_wanted/shop ");
-    cause->line = "shop; approve --to b";
+    (void)TEXT_COPY(cause->line, "shop; approve --to b");
     pass(60000);
     assert_got("+approval_wanted/shop ");
     assert_non_null(strstr(last_text("summary"), "--to b"));
@@ -425,7 +428,8 @@ TEST(a_regions_wake_names_the_service_that_needs_the_person, set_up, tear_down) 
     add_many(ALARM_BLOCKED, 1, 8);
     scene.causes[1].url_works = true;
     pass(10000);
-    scene.causes[0].line = "s1; another command, which the region's page doesn't show";
+    (void)TEXT_COPY(scene.causes[0].line,
+                    "s1; another command, which the region's page doesn't show");
     pass(10000);
     assert_got("+" BLOCKED_EAST);
     ask_for_action(&scene.causes[1]);
@@ -440,7 +444,7 @@ TEST(a_regions_wake_names_the_service_that_needs_the_person, set_up, tear_down) 
 TEST(a_regions_countdown_that_begins_anew_is_paged_again, set_up, tear_down) {
     add_many(ALARM_SUSPECT, 1, 8);
     for (size_t i = 0; i < 8; i++) {
-        scene.causes[i].announces = true;
+        scene.causes[i].concern.announces = true;
     }
     pass(10000);
     assert_got("+suspect/region:" EAST " ");
@@ -466,7 +470,8 @@ TEST(a_cause_that_vanishes_for_a_moment_keeps_its_incident, set_up, tear_down) {
     for (int gap = 0; gap < 3; gap++) {
         scene.cause_count = 0;
         pass(PAGING_GONE_MS);
-        add(ALARM_BLOCKED, "shop")->line = "another text";
+        struct incident_cause *back = add(ALARM_BLOCKED, "shop");
+        (void)TEXT_COPY(back->line, "another text");
         pass(10000);
         assert_got("+blocked/shop ");
         assert_string_equal(last_text("summary"), "test: another text");
@@ -549,7 +554,7 @@ TEST(an_inherited_incident_ends_once_the_node_can_tell, set_up, tear_down) {
 TEST(an_inherited_incident_that_holds_is_not_repeated_at_once, set_up, tear_down) {
     inherit(ALARM_NOT_READY, "shop", INCIDENT_TOLD);
     inherit(ALARM_BLOCKED, "region:" EAST, INCIDENT_TOLD);
-    add(ALARM_NOT_READY, "shop")->page_after_ms = 900000;
+    add(ALARM_NOT_READY, "shop")->concern.page_after_ms = 900000;
     add_many(ALARM_BLOCKED, 1, 6);
     pass(10000);
     assert_got("");

@@ -13,14 +13,14 @@ static struct incident_cause *add_on_leader(enum alarm alarm) {
 
 TEST(an_incident_whose_urgency_rises_begins_anew, set_up, tear_down) {
     struct incident_cause *cause = add_on_leader(ALARM_NOT_READY);
-    cause->urgency = URGENCY_KNOW;
+    cause->concern.urgency = URGENCY_KNOW;
     pass(60000);
     assert_string_equal(last_text("urgency"), "know");
-    cause->urgency = URGENCY_NOW;
+    cause->concern.urgency = URGENCY_NOW;
     pass(60000);
     assert_got("+not_ready/shop -not_ready/shop +not_ready/shop ");
     assert_int_equal(scene.wake_count, 1);
-    cause->urgency = URGENCY_KNOW;
+    cause->concern.urgency = URGENCY_KNOW;
     pass(60000);
     assert_got("-not_ready/shop +not_ready/shop ");
     assert_int_equal(scene.wake_count, 1);
@@ -31,9 +31,9 @@ TEST(a_follower_wakes_only_if_the_leader_does_not, set_up, tear_down) {
         .key = {ALARM_MOVING, "shop"}, .holds = true, .known[INCIDENT_WEBHOOK] = INCIDENT_TOLD};
     struct incident_cause *cause = add(ALARM_MOVING, "shop");
     struct incident_cause *other = add(ALARM_MOVING, "mail");
-    cause->urgency = other->urgency = URGENCY_KNOW;
+    cause->concern.urgency = other->concern.urgency = URGENCY_KNOW;
     pass(5000);
-    cause->urgency = other->urgency = URGENCY_NOW;
+    cause->concern.urgency = other->concern.urgency = URGENCY_NOW;
     pass(1000);
     assert_got("+moving/shop +moving/mail +moving/shop +moving/mail ");
     pager_hear_leader(scene.pager, &(struct incident_list){&woken, 1});
@@ -66,11 +66,11 @@ TEST(an_inherited_incident_keeps_its_urgency, set_up, tear_down) {
 
 static struct incident_cause *crash(unsigned times) {
     struct incident_cause *suspect = add_on_leader(ALARM_SUSPECT);
-    suspect->announces = true;
+    suspect->concern.announces = true;
     for (unsigned i = 0; i < times; i++) {
-        suspect->alarm = ALARM_SUSPECT;
+        suspect->concern.alarm = ALARM_SUSPECT;
         pass(10000);
-        suspect->alarm = ALARM_NONE;
+        suspect->concern.alarm = ALARM_NONE;
         pass(15000);
     }
     return suspect;
@@ -84,9 +84,9 @@ TEST(a_crash_loop_wakes_twice_in_ten_minutes, set_up, tear_down) {
 
 TEST(a_move_after_a_crash_loop_is_announced_once, set_up, tear_down) {
     struct incident_cause *suspect = crash(5);
-    suspect->alarm = ALARM_SUSPECT;
+    suspect->concern.alarm = ALARM_SUSPECT;
     pass(20000);
-    suspect->is_imminent = true;
+    suspect->concern.is_imminent = true;
     pass(2000);
     assert_int_equal(scene.wake_count, 3);
     (void)add_on_leader(ALARM_MOVING);
@@ -102,7 +102,7 @@ TEST(a_move_without_a_countdown_always_wakes, set_up, tear_down) {
 }
 
 TEST(a_countdown_that_was_withdrawn_announces_nothing, set_up, tear_down) {
-    add_on_leader(ALARM_SUSPECT)->announces = true;
+    add_on_leader(ALARM_SUSPECT)->concern.announces = true;
     pass(30000);
     (void)add_on_leader(ALARM_BLOCKED);
     pass(30000);
@@ -115,7 +115,7 @@ TEST(an_outage_of_the_new_region_wakes_at_once, set_up, tear_down) {
     (void)crash(5);
     struct incident_cause *moving = add_on_leader(ALARM_MOVING);
     pass(10000);
-    moving->alarm = ALARM_NONE;
+    moving->concern.alarm = ALARM_NONE;
     pass(30000);
     assert_int_equal(scene.wake_count, 3);
     (void)add_on_leader(ALARM_DOWN);
@@ -131,7 +131,7 @@ TEST(errors_leave_the_last_wake_to_a_long_countdown, set_up, tear_down) {
     (void)add_on_leader(ALARM_ERRORS);
     pass(120000);
     assert_int_equal(scene.wake_count, 2);
-    suspect->alarm = ALARM_SUSPECT;
+    suspect->concern.alarm = ALARM_SUSPECT;
     pass(PAGING_LASTING_MS + 1000);
     assert_int_equal(scene.wake_count, 3);
     (void)add_on_leader(ALARM_MOVING);
@@ -164,7 +164,7 @@ TEST(a_bad_deployment_everywhere_wakes_twice, set_up, tear_down) {
     pass(5000);
     (void)add_on_leader(ALARM_SUSPECT);
     pass(30000);
-    add_on_leader(ALARM_BLOCKED)->wakes = true;
+    add_on_leader(ALARM_BLOCKED)->concern.needs_action = true;
     pass(3600000);
     assert_int_equal(scene.wake_count, 2);
 }
@@ -188,9 +188,9 @@ TEST(a_chat_gets_no_repetition, set_up, tear_down) {
     configure_chat(false);
     struct incident_cause *cause = add_on_leader(ALARM_SUSPECT);
     pass(2000);
-    cause->news = 1;
+    cause->concern.news = 1;
     pass(60000);
-    cause->alarm = ALARM_NONE;
+    cause->concern.alarm = ALARM_NONE;
     pass(60000);
     assert_chat("[URGENT] [resolved] ");
 }
@@ -203,7 +203,7 @@ TEST(a_follower_leaves_the_chat_to_the_leader, set_up, tear_down) {
     pass(2000);
     pager_hear_leader(scene.pager, &(struct incident_list){&told, 1});
     pass(60000);
-    cause->alarm = ALARM_NONE;
+    cause->concern.alarm = ALARM_NONE;
     pass(5000);
     pager_hear_leader(scene.pager, &(struct incident_list){NULL, 0});
     pass(60000);
@@ -216,7 +216,7 @@ TEST(a_follower_tells_the_chat_if_the_leader_does_not, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
     pass(15000);
     pager_hear_leader(scene.pager, &(struct incident_list){NULL, 0});
-    cause->alarm = ALARM_NONE;
+    cause->concern.alarm = ALARM_NONE;
     pass(5000);
     assert_chat("[URGENT] [resolved] ");
 }

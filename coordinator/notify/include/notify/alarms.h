@@ -3,10 +3,10 @@
  *
  *   explain/concerns.h   says what is wrong now
  *   alarms.c             chooses the concerns that this node can judge, and ends incidents
- *   incidents.c          waits until a concern has lasted, and groups the services of a region
+ *   incidents.c          waits until a concern has lasted; track.h names the files that help it
  *   wakes.c              keeps one trouble from waking a person again and again
  *   incident_memory.c    keeps open incidents beyond this process and beyond this leader
- *   pager.c              delivers the pages
+ *   pager.c              delivers the pages; page.h names the files that help it
  *   notify/times.h       has all their waits and limits of time */
 #ifndef NOTIFY_ALARMS_H
 #define NOTIFY_ALARMS_H

@@ -10,40 +10,16 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
+#include "notify/cause.h"
 #include "notify/pager.h"
 #include "notify/wakes.h"
 
 #define INCIDENTS_ALONE_MAX 5
 
-/* A concern that pages. */
-struct incident_cause {
-    enum alarm alarm;
-    const char *service; /* "" if the concern is about the group */
-    const char *region;  /* the region that is down, or that a move leaves; "" if none */
-    bool is_crowded;     /* more than INCIDENTS_ALONE_MAX services may run in that region */
-    uint32_t page_after_ms;
-    enum urgency urgency;
-    bool is_imminent; /* as in struct concern */
-    bool told_once;   /* if `region` is set, page only if nobody was paged for the outage yet */
-    bool is_vetoed;   /* as in struct concern */
-    uint64_t news;    /* as in struct concern */
-    bool announces;   /* as in struct concern */
-    uint64_t moves_wall_ms; /* likewise */
-    uint32_t outlook;       /* likewise */
-    bool wakes;             /* a person must act; see pager_note_call */
-    bool leads;             /* this node is the leader */
-    bool is_hidden;         /* another alarm's page tells of changes of the outlook */
-    bool url_works;         /* the service's `public_url` works, although its checks fail */
-    bool may_lose_writes;   /* its primary may only be cut off, and go on taking writes */
-    bool is_region_empty;   /* as in struct concern */
-    const char *line;
-    size_t statement_length; /* of the part of `line` before its command */
-};
-
 struct incidents {
     struct pager *pager;
     uint64_t began_ms;
-    TAILQ_HEAD(, watch) watches;
+    TAILQ_HEAD(, track) tracks;
     LIST_HEAD(, outage_memory) outages;
     struct wakes wakes;
 };

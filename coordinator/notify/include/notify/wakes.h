@@ -14,6 +14,7 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
+#include "notify/cause.h"
 #include "notify/pager.h"
 
 #define WAKES_FREE 2
@@ -24,12 +25,10 @@ struct wakes {
 
 /* An urgent alarm of a service, whose incident hasn't woken anybody yet. */
 struct wake {
-    struct incident_key key;
+    struct incident_key key; /* of that incident, which may be a region's */
+    const struct incident_cause *cause;
     uint64_t lasted_ms;
-    bool has_waited;   /* wakes_allow has refused it before */
-    bool announces;    /* it counts down to an automatic move */
-    bool is_imminent;  /* that move is so near that a person must hear of it now */
-    bool needs_action; /* nothing will happen without a person */
+    bool has_waited; /* wakes_allow has refused it before */
 };
 
 /* Returns whether the alarm may wake a person now. */
