@@ -27,6 +27,17 @@ test(
 )
 
 test(
+  'notify-page_machines',
+  executable(
+    'test-notify-page_machines',
+    'test_page_machines.c',
+    include_directories: include_directories('../../../coordinator/notify'),
+    dependencies: [notify_dep, cmocka_dep],
+  ),
+  suite: 'unit',
+)
+
+test(
   'notify-incident_saver',
   executable(
     'test-notify-incident_saver',

@@ -62,6 +62,34 @@ TEST(an_inherited_incident_keeps_its_urgency, set_up, tear_down) {
     assert_got("-not_ready/shop +not_ready/shop ");
 }
 
+static void encode_incident(void *context, const struct incident *incident) {
+    codec_encode_incident(incident, context);
+}
+
+TEST(a_list_in_the_format_of_0_7_0_is_inherited_whole, set_up, tear_down) {
+    static const char saved[] = "noctua-incidents 1\n"
+                                "moving nocturnal holds untold untold\n"
+                                "+know - holds untold untold\n"
+                                "moving shop holds told maybe\n"
+                                "suspect region:us-east-1 holds maybe told\n"
+                                "+soon - holds told told\n"
+                                "no_quorum - holds told untold\n"
+                                "+now - holds maybe untold\n"
+                                "end\n";
+    struct buffer text = {0};
+    struct incident_list list;
+    assert_int_equal(codec_decode_incidents(saved, strlen(saved), &list, NULL), ERROR_OK);
+    for (uint32_t i = 0; i < list.count; i++) {
+        pager_inherit(scene.pager, &list.items[i]);
+    }
+    free(list.items);
+    codec_begin_incidents(&text);
+    pager_each(scene.pager, encode_incident, &text);
+    codec_end_incidents(&text);
+    assert_string_equal(text.data, saved);
+    buffer_finish(&text);
+}
+
 /* --- one trouble, few wakes --- */
 
 static struct incident_cause *crash(unsigned times) {
