@@ -7,6 +7,7 @@
 
 #include "apply/apply.h"
 #include "core/clocks.h"
+#include "core/debts.h"
 #include "core/errors.h"
 #include "core/move.h"
 #include "core/service_databases.h"
@@ -50,9 +51,13 @@ static bool is_for(const struct asking *a, uint8_t purposes) {
 
 static struct gate_reading read_mode(const struct asking *a) {
     enum service_mode mode = a->spec->mode;
-    bool is_approved = a->s->suspect.approved && a->s->suspect.approved_to == a->to;
-    return make_gate_reading(mode == MODE_AUTO || (mode == MODE_ADVISE && is_approved), mode,
-                             MODE_AUTO);
+    const struct execution *move = &a->s->execution;
+    const struct suspect *suspect = &a->s->suspect;
+    bool is_approved =
+        a->purpose == FOR_TURN
+            ? move->approved_by[0] != '\0' && move->approved_to == a->to
+            : mode == MODE_ADVISE && suspect->approved && suspect->approved_to == a->to;
+    return make_gate_reading(mode == MODE_AUTO || is_approved, mode, MODE_AUTO);
 }
 
 static struct gate_reading read_automation(const struct asking *a) {
@@ -64,7 +69,9 @@ static struct gate_reading read_paused(const struct asking *a) {
 }
 
 static struct gate_reading read_vetoed(const struct asking *a) {
-    bool is_rejected = is_for(a, FOR_UNATTENDED | FOR_STANDBY) && a->s->suspect.rejected;
+    bool is_rejected = a->purpose == FOR_TURN
+                           ? a->s->execution.is_turn_rejected
+                           : is_for(a, FOR_UNATTENDED | FOR_STANDBY) && a->s->suspect.rejected;
     return fail_if(is_rejected ||
                    state_override(a->state, OVERRIDE_VETO, a->s->name, NULL) != NULL);
 }
@@ -169,15 +176,21 @@ static struct gate_reading read_flapping(const struct asking *a) {
     uint32_t moves = service_recent_moves(state, a->service);
     uint32_t limit = a->spec->policy.max_moves;
     bool has_ended = has_ended_by_now(a, policy_flapping_end_ms(state, a->service));
-    if (state->time_ms < bounds_fruitless_end_ms(state, a->service)) {
+    bool is_undo = a->purpose == FOR_TURN && a->to == move_users_region(a->s);
+    if (!is_undo && state->time_ms < bounds_fruitless_end_ms(state, a->service)) {
         return gate_reading_with_cause(has_ended ? GATE_PASS : GATE_FAIL, CAUSE_FRUITLESS, limit);
+    }
+    if (a->purpose == FOR_TURN) {
+        return not_applicable; /* a turn continues a move that `max_moves` has allowed */
     }
     return make_gate_reading(moves < limit || bounds_exempt_move(state, a->service) || has_ended,
                              moves, limit);
 }
 
 static struct gate_reading read_debts(const struct asking *a) {
-    return make_gate_reading(a->s->debt_count < DEBT_MAX, a->s->debt_count, DEBT_MAX - 1);
+    /* A turn leaves the open move's requests behind as debts. */
+    uint32_t count = a->purpose == FOR_TURN ? debts_count(a->s) : a->s->debt_count;
+    return make_gate_reading(count < DEBT_MAX, count, DEBT_MAX - 1);
 }
 
 /* --- the destination --- */
@@ -218,9 +231,13 @@ static struct gate_reading read_target_healthy(const struct asking *a) {
 }
 
 static struct gate_reading read_target_maintenance(const struct asking *a) {
-    return a->has_destination
-               ? make_gate_reading(!under_maintenance(a->state, a->service, a->to), 0, 0)
-               : not_applicable;
+    if (!a->has_destination) {
+        return not_applicable;
+    }
+    /* A maintenance of the users' region prevents a suspicion, but a turn needs none. */
+    bool holds_turn =
+        a->purpose == FOR_TURN && under_maintenance(a->state, a->service, move_users_region(a->s));
+    return make_gate_reading(!holds_turn && !under_maintenance(a->state, a->service, a->to), 0, 0);
 }
 
 /* Whether `before_switch` runs a program whose failure holds the move. */
@@ -402,8 +419,13 @@ enum gate policy_read_turn_gates(const struct state *state, const struct policy_
                                  uint32_t service, uint32_t to,
                                  struct gate_reading gates[GATE_COUNT]) {
     const struct gate_question turn = {.purpose = FOR_TURN, .service = service, .to = to};
-    enum gate first = move_turn_gate(state, service, to);
     uint32_t failing = gates_read(state, input, &turn, gates);
-    bool is_open = first == GATE_COUNT || first == GATE_MODE;
-    return is_open && failing != 0 ? (enum gate)__builtin_ctz(failing) : first;
+    /* If several gates fail, prefer the one for which apply would refuse the turn, because
+     * followers name that one. Apply also knows the gates of a move that began below level 5. */
+    enum gate refusing = move_turn_gate(state, service, to);
+    if (refusing != GATE_COUNT && refusing != GATE_MODE) {
+        return refusing;
+    }
+    uint32_t others = failing & ~GATE_BIT(GATE_MODE);
+    return others != 0 ? (enum gate)__builtin_ctz(others) : failing != 0 ? GATE_MODE : GATE_COUNT;
 }

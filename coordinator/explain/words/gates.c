@@ -44,9 +44,9 @@ static const char *gate_value_words(enum gate gate, const struct gate_reading *r
     enum gate_cause cause = gate_cause(gate, reading);
     bool passes = reading->result == GATE_PASS;
     if (gate == GATE_MODE) {
-        return reading->value == MODE_ADVISE && passes
-                   ? "advise, approved"
-                   : mode_text((enum service_mode)reading->value);
+        enum service_mode mode = (enum service_mode)reading->value;
+        const char *approved = mode == MODE_ADVISE ? "advise, approved" : "observe, approved";
+        return passes && mode != MODE_AUTO ? approved : mode_text(mode);
     }
     if (passes && row->wanted != NULL) {
         return row->wanted;

@@ -25,7 +25,9 @@ RANDOM_SET = ("--random-rule", "--with", "setbacks,steer-config,lease")
 
 
 def turn_ignores(gate):
-    return [(MOVE, "        if (gates[i].fails) {", f"        if (gates[i].fails && gates[i].gate != {gate}) {{")]
+    return [(MOVE, "        if (gates[i].fails) {", f"        if (gates[i].fails && gates[i].gate != {gate}) {{"),
+            (CORE + "verdict/gates.c", "if (!is_for(a, row->purposes)) {",
+             f"if (!is_for(a, row->purposes) || (a->purpose == FOR_TURN && a->gate == {gate})) {{")]
 
 
 def mutant(what, about, edits, options=RANDOM):

@@ -288,6 +288,35 @@ TEST(test_the_leader_names_a_region_that_lacks_only_an_approval, PLAY) {
     assert_int_equal(to, SOUTH);
 }
 
+static void expect_turn_to_fail(const struct group *group, enum gate gate) {
+    struct gate_reading gates[GATE_COUNT];
+    uint32_t to;
+    assert_int_equal(policy_choose_turn(group->state, &group->input, 0, &to, gates), gate);
+    assert_int_equal(gates_failing(gates), gate == GATE_COUNT ? 0 : GATE_BIT(gate));
+}
+
+TEST(test_the_readings_of_a_turn_show_the_gate_that_blocks_it, PLAY) {
+    struct group *group = play_open_due_redirection(0);
+    struct service *s = group_service(group);
+    group->state->spec.services[0].mode = MODE_ADVISE;
+    play_assert_waits(group);
+    expect_turn_to_fail(group, GATE_MODE);
+    const char *to = region_name(group->state, move_turn_destination(group->state, 0));
+    assert_int_equal(approve(group, to, s->epoch + 1), CORE_OK);
+    expect_turn_to_fail(group, GATE_COUNT);
+    group->state->halted = true;
+    expect_turn_to_fail(group, GATE_AUTOMATION);
+    group->state->halted = false;
+    s->execution.is_turn_rejected = true;
+    expect_turn_to_fail(group, GATE_VETOED);
+    s->execution.is_turn_rejected = false;
+    s->fruitless_ms[0] = s->fruitless_ms[1] = group->state->time_ms;
+    expect_turn_to_fail(group, GATE_FLAPPING);
+    s->fruitless_ms[0] = s->fruitless_ms[1] = 0;
+    assert_int_equal(group_override(group, OVERRIDE_MAINTENANCE, "us-east-1", DAY_MS), CORE_OK);
+    expect_turn_to_fail(group, GATE_TARGET_MAINTENANCE);
+}
+
 static enum core_error reject(struct group *group) {
     return group_choice(group, COMMAND_REJECT, "");
 }
