@@ -71,17 +71,17 @@ core_sources = files(
   'rule/rule.c',
   'rule/turn.c',
   'verdict/choice.c',
-  'verdict/errors.c',
+  'errors.c',
   'verdict/gates.c',
   'verdict/node_facts.c',
   'verdict/order.c',
-  'verdict/pace.c',
+  'pace.c',
   'verdict/policy.c',
-  'verdict/recent_moves.c',
+  'recent_moves.c',
   'verdict/situation.c',
-  'verdict/standing.c',
-  'verdict/steady.c',
-  'verdict/votes.c',
+  'standing.c',
+  'steady.c',
+  'votes.c',
 )
 
 core_library = static_library(

@@ -73,7 +73,7 @@ enum gate policy_read_turn_gates(const struct state *state, const struct policy_
                                  uint32_t service, uint32_t to,
                                  struct gate_reading gates[GATE_COUNT]);
 
-/* --- verdict/recent_moves.c --- */
+/* --- recent_moves.c --- */
 /* Called when the switch is done, or when a DNS zone or the latch has accepted a change. If users
  * are now sent to the destination, calls bounds_note_arrival. */
 void move_note_redirect(struct state *state, uint32_t service);

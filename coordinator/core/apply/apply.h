@@ -138,7 +138,7 @@ enum core_error apply_raise(struct apply *a);
  * too many copies. */
 void early_raise_forget(struct service *service, uint32_t regions);
 
-/* verdict/standing.c */
+/* standing.c */
 /* Updates the region's standing (its recent health, such as failing or dead). Called when a node's
  * opinion of the region has changed, or when the list of nodes has changed. */
 void standing_note_votes(struct state *state, uint32_t service, uint32_t region);

@@ -140,7 +140,7 @@ def test_no_feature_level_is_compared_with_a_number():
 # Apply shares these rules with the leader, so they must give an old log's answers too. Add none: give the new rule a
 # field in an entry instead.
 RULES_WITH_A_PAST = {"capacity.c", "lease.c", "move.c", "pending.c", "plan.c", "run_table.c", "schedule.c",
-                     "spec_levels.c", "mongo/count.c", "mongo/judge.c", "verdict/recent_moves.c", "verdict/standing.c"}
+                     "spec_levels.c", "mongo/count.c", "mongo/judge.c", "recent_moves.c", "standing.c"}
 
 
 def find_outside_apply(pattern):

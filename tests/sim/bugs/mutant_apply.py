@@ -10,7 +10,7 @@ from mutant import CORE, Mutant
 MOVE = CORE + "move.c"
 TURN = CORE + "apply/turn.c"
 DECIDE = CORE + "apply/decide.c"
-BOUNDS = CORE + "verdict/recent_moves.c"
+BOUNDS = CORE + "recent_moves.c"
 
 TURNED = "only some moves are turned (38)"
 ENDED = "only some moves are ended (38)"

@@ -3,7 +3,7 @@
 from mutant import CORE, Mutant
 
 MOVE = CORE + "move.c"
-STANDING = CORE + "verdict/standing.c"
+STANDING = CORE + "standing.c"
 RUNBOOK = CORE + "apply/before_switch.c"
 CONCERNS = "coordinator/explain/concerns/"
 

@@ -111,14 +111,14 @@ MUTANTS |= {
     "cooldown-from-start": Mutant(
         "the cooldown counts from the beginning of the last move",
         ["cooldown (9)"],
-        [(CORE + "verdict/recent_moves.c", "s->last_move_end_ms = committed_time_nonzero(state);",
+        [(CORE + "recent_moves.c", "s->last_move_end_ms = committed_time_nonzero(state);",
           "s->last_move_end_ms = s->execution.start_ms + 1;")],
         options=("--staged", "decisions"),
     ),
     "cooldown-of-a-switchover": Mutant(
         "what a person moved holds the next failover up",
         ["cooldown (9)", "a failure is followed by a move (22)", "users are brought to a region that can serve them (22)"],
-        [(CORE + "verdict/recent_moves.c", "        if (execution->automatic) {", "        if (true) {")],
+        [(CORE + "recent_moves.c", "        if (execution->automatic) {", "        if (true) {")],
     ),
     "max-moves-ignored": Mutant(
         "a service moves by itself as often as it likes",
@@ -265,14 +265,14 @@ MUTANTS |= {
     "promise-without-time-outs": Mutant(
         "`status` forgets that a probe which hangs delays the next one",
         ["status keeps its promise (34)"],
-        [(CORE + "verdict/pace.c", "pace_results_ms(check->interval_ms, check->timeout_ms, check->fall)",
+        [(CORE + "pace.c", "pace_results_ms(check->interval_ms, check->timeout_ms, check->fall)",
           "pace_results_ms(check->interval_ms, 0, check->fall) + check->timeout_ms")],
         options=("--story", "paces"),
     ),
     "silence-is-down": Mutant(
         "a region that says nothing votes down",
         ["verdict (5)"],
-        [(CORE + "verdict/votes.c", "tally_voters(&voters, saying[OPINION_DOWN])",
+        [(CORE + "votes.c", "tally_voters(&voters, saying[OPINION_DOWN])",
           "tally_voters(&voters, saying[OPINION_DOWN] | saying[OPINION_UNKNOWN])"),
          (CORE + "apply/decide.c", "votes_tally(state, c->from, down)", "votes_tally(state, c->from, down | ~0U)"),
          (CORE + "verdict/policy.c", "votes_tally(state, region, down)", "votes_tally(state, region, down | ~0U)"),
@@ -286,7 +286,7 @@ MUTANTS |= {
         "half of `confirm` is enough",
         ["confirmed (5)"],
         [(CORE + "apply/decide.c", "suspect_age_ms >= confirm_ms;", "suspect_age_ms >= confirm_ms / 2;"),
-         (CORE + "verdict/steady.c", "confirm_ms = state->spec.services[service].policy.confirm_ms;",
+         (CORE + "steady.c", "confirm_ms = state->spec.services[service].policy.confirm_ms;",
           "confirm_ms = state->spec.services[service].policy.confirm_ms / 2;")],
         options=("--wild",),
     ),
@@ -527,7 +527,7 @@ MUTANTS |= {
     "errors-ignored": Mutant(
         "a region over its `errors` is never left",
         ["users are served"],
-        [(CORE + "verdict/errors.c", "    return has_better;", "    return false && has_better;")],
+        [(CORE + "errors.c", "    return has_better;", "    return false && has_better;")],
         options=("--story", "third"),
     ),
     "errors-anywhere": Mutant(
@@ -539,7 +539,7 @@ MUTANTS |= {
     "errors-bar-the-way": Mutant(
         "a standby with errors gets no users from a dead region",
         ["users are served", "standings follow the votes (38)"],
-        [(CORE + "verdict/steady.c", "    return votes.down + (votes.own == OPINION_DOWN) >= votes.need;",
+        [(CORE + "steady.c", "    return votes.down + (votes.own == OPINION_DOWN) >= votes.need;",
           "    return votes.down + votes.degraded + (votes.own >= OPINION_DEGRADED) >= votes.need;")],
         options=("--story", "sick-standby"),
     ),
@@ -552,7 +552,7 @@ MUTANTS |= {
     "blink-gets-users": Mutant(
         "a standby that answers for a moment gets the users",
         ["users go to a steady region (38)", "users are sent by the true health (38)"],
-        [(CORE + "verdict/standing.c", "s->back_ms[region] = STEADY_UNDATED;", "s->back_ms[region] = 0;")],
+        [(CORE + "standing.c", "s->back_ms[region] = STEADY_UNDATED;", "s->back_ms[region] = 0;")],
         options=("--story", "standby-blinks"),
     ),
     "repair-fights": Mutant(
@@ -570,7 +570,7 @@ MUTANTS |= {
     "false-alarms-stop": Mutant(
         "five false alarms keep a service in a region that dies afterwards",
         ["users are served", "users are brought to a region that can serve them (22)"],
-        [(CORE + "verdict/steady.c", "? FLAP_CONFIRM_FACTOR * confirm_ms", "? 400 * confirm_ms")],
+        [(CORE + "steady.c", "? FLAP_CONFIRM_FACTOR * confirm_ms", "? 400 * confirm_ms")],
         options=("--story", "then-dead"),
     ),
 }

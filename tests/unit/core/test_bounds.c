@@ -1,4 +1,4 @@
-/* The two bounds on Noctua's own moves (verdict/recent_moves.c). */
+/* The two bounds on Noctua's own moves (recent_moves.c). */
 #include "plan_rules.h"
 #include "play.h"
 
