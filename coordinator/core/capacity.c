@@ -1,19 +1,17 @@
-/* Implements core/capacity.h and core/restart_strategy.h, and applies the log entry PEAK, which
- * records the highest number of replicas that the active region has run lately. See
- * docs/topics/capacity.md for the behaviour that users see. */
+/* Implements core/capacity.h and core/restart_strategy.h. See docs/topics/capacity.md for the
+ * behaviour that users see. */
 #include "core/capacity.h"
 
 #include <assert.h>
 #include <string.h>
 
-#include "apply/apply.h"
 #include "base/text.h"
 #include "core/move.h"
 #include "core/policy.h"
 #include "core/restart_strategy.h"
-#include "past/level4_moves.h"
 #include "core/tries.h"
 #include "past/past.h"
+#include "plan_rules.h"
 
 uint32_t capacity_wanted(const struct state *state, uint32_t service, uint32_t capacity) {
     assert(service < SERVICE_MAX);
@@ -96,21 +94,6 @@ bool capacity_awaits_checks(const struct state *state, uint32_t service) {
            !votes_say_alive(state, service, region);
 }
 
-const char *capacity_objection(const struct state *state, uint32_t service) {
-    const struct execution *execution = &state->services[service].execution;
-    if (execution->kind == EXECUTION_TRY) {
-        return capacity_awaits_checks(state, service) ? CAPACITY_TRY_FAILS : NULL;
-    }
-    if (past_is_old_move(execution)) {
-        return level4_capacity_objection(state, service);
-    }
-    enum core_error error =
-        execution_is_preparing(execution)
-            ? check_overrides(state, service, execution->to, execution->skipped_gates)
-            : CORE_OK;
-    return error == CORE_OK ? NULL : core_error_text(error);
-}
-
 uint32_t capacity_of_step(const struct spec_service *spec, const struct step *step) {
     static const char prefix[] = "scale-";
     bool raises = step->kind == STEP_SCALE && text_starts_with(step->name, prefix);
@@ -182,22 +165,6 @@ struct raise capacity_last_raise(const struct state *state, uint32_t service) {
     return raise;
 }
 
-enum core_error apply_peak(struct apply *a) {
-    const struct command_peak *c = &a->command->peak;
-    struct state *state = a->state;
-    if (c->spec_index != state->spec_index) {
-        return CORE_CHANGED;
-    }
-    if (c->service >= state->spec.service_count) {
-        return CORE_NO_SERVICE;
-    }
-    if (c->capacity >= state->spec.services[c->service].capacity_count || c->copies > COPIES_MAX) {
-        return CORE_MALFORMED;
-    }
-    state->services[c->service].peaks[c->capacity] = c->copies;
-    return CORE_OK;
-}
-
 /* A restart that stops all copies at once is an outage, and may cause a failover. So it is refused
  * unless the step has `outage: accept`. A service with a single copy is exempt: its operator has
  * already accepted that every restart is an outage. */
@@ -213,4 +180,11 @@ const char *restart_refusal(const struct restart_strategy *strategy, uint32_t co
                                  "strategy, or add `outage: accept` to the step"
                                : "its maxUnavailable would end every pod at once. Lower that "
                                  "number, or add `outage: accept` to the step";
+}
+
+uint32_t tries_probed_region(const struct service *service) {
+    const struct execution *execution = &service->execution;
+    bool is_probed = execution->kind == EXECUTION_TRY && execution_is_open(execution) &&
+                     capacity_still_raised(service, execution->to) == 0;
+    return is_probed ? execution->to : NONE_INDEX;
 }

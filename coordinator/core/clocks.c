@@ -1,11 +1,10 @@
 /* Finds the time on which a majority of the nodes' wall clocks agree, and how far each clock is
  * from that time. See core/clocks.h. */
 #include "core/clocks.h"
+#include "plan_rules.h"
 
 #include <assert.h>
 #include <string.h>
-
-#include "apply/apply.h"
 
 static uint64_t apart_ms(uint64_t a_ms, uint64_t b_ms) {
     return a_ms > b_ms ? a_ms - b_ms : b_ms - a_ms;

@@ -1,5 +1,7 @@
 /* What committed state says about a region as a service's destination. The gates, the rule's facts
  * and the checks of apply all ask these questions (plan_rules.h). */
+#include <assert.h>
+
 #include "core/capacity.h"
 #include "core/standing.h"
 #include "plan_rules.h"
@@ -53,4 +55,36 @@ bool destination_passes_as_cold(const struct state *state, uint32_t service, uin
 bool destination_is_healthy(const struct state *state, uint32_t service, uint32_t region) {
     return votes_say_alive(state, service, region) ||
            destination_passes_as_cold(state, service, region);
+}
+
+enum core_error check_overrides(const struct state *state, uint32_t service, uint32_t to,
+                                uint32_t skip) {
+    assert(service < SERVICE_MAX);
+    const char *name = state->services[service].name;
+    if ((skip & GATE_BIT(GATE_VETOED)) == 0 &&
+        state_override(state, OVERRIDE_VETO, name, NULL) != NULL) {
+        return CORE_VETOED;
+    }
+    if ((skip & GATE_BIT(GATE_PAUSED)) == 0 &&
+        state_override(state, OVERRIDE_PAUSE, name, NULL) != NULL) {
+        return CORE_PAUSED;
+    }
+    if ((skip & GATE_BIT(GATE_TARGET_MAINTENANCE)) == 0 && under_maintenance(state, service, to)) {
+        return CORE_MAINTENANCE;
+    }
+    return CORE_OK;
+}
+
+bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip) {
+    uint32_t failing = 0;
+    if (!destination_is_healthy(state, service, to)) {
+        failing |= GATE_BIT(GATE_TARGET_HEALTHY);
+    }
+    if (!destination_has_room(state, service, to)) {
+        failing |= GATE_BIT(GATE_TARGET_READY);
+    }
+    if (state->services[service].debt_count >= DEBT_MAX) {
+        failing |= GATE_BIT(GATE_DEBTS);
+    }
+    return (failing & ~skip) == 0;
 }

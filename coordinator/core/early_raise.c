@@ -1,11 +1,6 @@
-/* Implements core/early_raise.h, and applies the log entry RAISE. See "Early raise" in
- * docs/internals/protocol.md. */
+/* Implements core/early_raise.h. See "Early raise" in docs/internals/protocol.md. */
 #include "core/early_raise.h"
 
-#include <string.h>
-
-#include "apply/apply.h"
-#include "base/text.h"
 #include "core/capacity.h"
 #include "core/errors.h"
 #include "core/move.h"
@@ -16,7 +11,7 @@
  * while a standby is still scaled up from an earlier suspicion, the number is limited to what was
  * asked for then. Otherwise the number could grow with each false alarm: the active region's
  * autoscaler adds copies to work off the backlog, which raises the recorded peak. */
-static uint32_t copies_to_ask(const struct state *state, uint32_t service, uint32_t capacity) {
+uint32_t early_raise_copies(const struct state *state, uint32_t service, uint32_t capacity) {
     uint32_t wanted = capacity_wanted(state, service, capacity);
     uint32_t last = state->services[service].early_copies[capacity];
     return last != 0 && last < wanted ? last : wanted;
@@ -28,7 +23,7 @@ static bool exceeds_standby(const struct state *state, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];
     bool exceeds = false;
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
-        exceeds = exceeds || copies_to_ask(state, service, c) > spec->capacity[c].standby;
+        exceeds = exceeds || early_raise_copies(state, service, c) > spec->capacity[c].standby;
     }
     return exceeds;
 }
@@ -37,8 +32,7 @@ static bool exceeds_standby(const struct state *state, uint32_t service) {
  * decided) now, or CORE_OK. An early raise is allowed even if `cooldown`, `max_moves` or a
  * half-moved service forbids an automatic failover. A person may then order the failover, which
  * needs the scaled-up standby too. */
-static enum core_error early_raise_refusal(const struct state *state, uint32_t service,
-                                           uint32_t region) {
+enum core_error early_raise_refusal(const struct state *state, uint32_t service, uint32_t region) {
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
     if (!s->suspect.open) {
@@ -64,27 +58,6 @@ static enum core_error early_raise_refusal(const struct state *state, uint32_t s
         return CORE_GATE;
     }
     return s->suspect.rejected ? CORE_VETOED : check_overrides(state, service, region, 0);
-}
-
-uint32_t early_raise_choose(const struct state *state, const struct policy_input *input,
-                            uint32_t service) {
-    const struct suspect *suspect = &state->services[service].suspect;
-    enum gate why_not[REGION_MAX];
-    if (!suspect->open || state->spec.services[service].policy.prepare != PREPARE_SUSPECTED) {
-        return NONE_INDEX;
-    }
-    uint32_t region = policy_choose_destination(state, input, service, why_not);
-    /* If no region qualifies for an automatic failover now, scale up the first region that could
-     * still become the destination. A person may move to a region that is ruled out, and so may
-     * Noctua if the active region goes from failing some probes to being dead. */
-    for (uint32_t r = 0; region == NONE_INDEX && r < state->spec.region_count; r++) {
-        bool may_come =
-            why_not[r] != GATE_MONGO_MEMBER && early_raise_refusal(state, service, r) == CORE_OK;
-        region = may_come ? r : NONE_INDEX;
-    }
-    bool is_due = region != NONE_INDEX && (suspect->raised >> region & 1) == 0 &&
-                  early_raise_refusal(state, service, region) == CORE_OK;
-    return is_due ? region : NONE_INDEX;
 }
 
 uint32_t early_raise_regions(const struct state *state, uint32_t service) {
@@ -113,42 +86,4 @@ uint32_t early_raise_probed_regions(const struct state *state, uint32_t service)
 void early_raise_eid(const struct state *state, uint32_t service, char eid[EID_SIZE]) {
     const struct service *s = &state->services[service];
     eid_format(eid, s->name, service_incarnation(state, service), s->epoch + 1, STEP_MAX - 1);
-}
-
-enum core_error apply_raise(struct apply *a) {
-    const struct command_raise *c = &a->command->raise;
-    struct state *state = a->state;
-    if (c->service >= state->spec.service_count) {
-        return CORE_NO_SERVICE;
-    }
-    const struct spec_service *spec = &state->spec.services[c->service];
-    struct service *s = &state->services[c->service];
-    if (c->suspect_index != s->suspect.index) {
-        return CORE_NOT_SUSPECTED;
-    }
-    enum core_error error = early_raise_refusal(state, c->service, c->region);
-    if (error != CORE_OK) {
-        return error;
-    }
-    if ((s->suspect.raised >> c->region & 1) != 0) {
-        return CORE_CHANGED;
-    }
-    s->suspect.raised |= UINT32_C(1) << c->region;
-    s->raised_early |= UINT32_C(1) << c->region;
-    struct event *event = event_add_service(a, EVENT_RAISING, c->service);
-    (void)TEXT_COPY(event->region, region_name(state, s->active));
-    (void)TEXT_COPY(event->to, region_name(state, c->region));
-    for (uint32_t i = 0; i < spec->capacity_count; i++) {
-        s->early_copies[i] = copies_to_ask(state, c->service, i);
-        (void)TEXT_APPEND(event->detail, "%s%u of %s", i == 0 ? "" : ", ",
-                          (unsigned)s->early_copies[i], spec->capacity[i].name);
-    }
-    return CORE_OK;
-}
-
-void early_raise_forget(struct service *service, uint32_t regions) {
-    service->raised_early &= ~regions;
-    if (service->raised_early == 0) {
-        memset(service->early_copies, 0, sizeof service->early_copies);
-    }
 }

@@ -5,11 +5,10 @@
 
 #include <assert.h>
 
-#include "apply/apply.h"
 #include "core/capacity.h"
 #include "core/policy.h"
 #include "core/move.h"
-#include "core/standing.h"
+#include "plan_rules.h"
 
 /* A condition on one node's opinion. The tests whose names end in "_since" require that the
  * condition has held since before the log entry `index`. The other tests ignore `index`. */
@@ -112,12 +111,6 @@ bool errors_are_the_reason(const struct state *state, uint32_t service) {
            !is_verdict(
                tally_opinions(state, service, suspect->region, is_down_since, suspect->index)) &&
            errors_call_for_move(state, service);
-}
-
-bool errors_became_death(const struct state *state, uint32_t service) {
-    return errors_are_the_reason(state, service) &&
-           standing_by_votes(state, service, state->services[service].suspect.region) ==
-               STANDING_DEAD;
 }
 
 bool errors_may_cite(const struct state *state, uint32_t service, uint32_t node, bool by_errors) {

@@ -4,6 +4,7 @@
 #ifndef CORE_PLAN_RULES_H
 #define CORE_PLAN_RULES_H
 
+#include "base/number.h"
 #include "core/policy.h"
 #include "core/steady.h"
 
@@ -32,9 +33,49 @@ bool plan_is_sound(const struct state *state, uint32_t service, enum execution_k
 void mongo_read_gates(const struct spec_mongo *mongo, const struct mongo_view *view, uint32_t to,
                       struct gate_reading gates[GATE_COUNT]);
 
-/* --- verdict/policy.c --- */
+/* --- votes.c --- */
+static inline uint32_t majority(uint32_t count) {
+    return count / 2 + 1;
+}
 
-/* The evidence for the decision to fail over. policy.c collects it from the nodes' reports and
+/* Returns the value that would be at index `rank` if the values were sorted with the largest first.
+ * There are at most NODE_MAX values, one for each node. */
+uint64_t value_at_rank(const uint64_t *values, uint32_t count, uint32_t rank);
+
+/* --- standing.c --- */
+/* Updates the region's standing (its recent health, such as failing or dead). Called when a node's
+ * opinion of the region has changed, or when the list of nodes has changed. */
+void standing_note_votes(struct state *state, uint32_t service, uint32_t region);
+/* Called when a move was opened at feature level 4 or higher. If the destination is a cold standby,
+ * marks that region as down, because it runs no copies yet. Does nothing if the votes already say
+ * that the region is alive. */
+void standing_note_move(struct state *state, uint32_t service);
+/* Called at each TICK entry, to update the standings that change with time, such as from failing to
+ * dead. `clocks_ms` is the time that the clocks of a majority of the nodes have reached. */
+void standing_note_time(struct state *state, uint32_t service, uint64_t clocks_ms);
+
+/* --- move_progress.c --- */
+/* Returns true if the step may have made a database in the destination writable, or may still do
+ * so. That can happen in three ways. A request to promote a member, or a forced reconfiguration,
+ * may still be under way. A replica set whose config prefers the destination moves its primary
+ * there by itself. The runbook `before_switch` may promote any database. */
+bool step_may_promote(const struct step *step);
+
+/* --- tries.c --- */
+/* Returns true if the service's standby may be scaled down now. That requires that the active
+ * region isn't suspected, the service isn't half-moved, no operation is open, and the cooldown
+ * after the last move is over. */
+bool may_lower_standby(const struct state *state, uint32_t service);
+/* Whether some service is moving to the region, and may need the quota that a try would take. */
+bool tries_is_region_needed(const struct state *state, uint32_t region);
+
+/* --- early_raise.c --- */
+uint32_t early_raise_copies(const struct state *state, uint32_t service, uint32_t capacity);
+enum core_error early_raise_refusal(const struct state *state, uint32_t service, uint32_t region);
+
+/* --- verdict/evidence.c --- */
+
+/* The evidence for the decision to fail over. policy.c collects it with policy_cite, and
  * puts it into the DECIDE entry. gates.c evaluates the gates `verdict` and `confirmed` from it. */
 struct citations {
     struct cited_report cited[NODE_MAX];
@@ -64,6 +105,15 @@ bool destination_is_healthy(const struct state *state, uint32_t service, uint32_
 bool destination_has_values(const struct state *state, uint32_t service, uint32_t region);
 bool destination_passes_as_cold(const struct state *state, uint32_t service, uint32_t region);
 bool under_maintenance(const struct state *state, uint32_t service, uint32_t region);
+/* Returns an error if a veto, a pause, or maintenance of the region `to` forbids a move. `skip` has
+ * the bits of the gates that an operator has skipped by name. */
+enum core_error check_overrides(const struct state *state, uint32_t service, uint32_t to,
+                                uint32_t skip);
+/* Checks three gates that apply to every move, whether a person or Noctua starts it. Returns true
+ * if all three pass. They are the gate target_healthy, the gate `debts`, and the limit on the
+ * number of services in a region (`max_active`, a part of the gate target_ready). Gates whose bits
+ * are in `skip` are ignored. See check_overrides for vetoes and pauses. */
+bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip);
 
 /* --- verdict/gates.c --- */
 /* Evaluates the gates for turning the open move to the region `to`. Returns the gate that blocks
@@ -74,14 +124,6 @@ enum gate policy_read_turn_gates(const struct state *state, const struct policy_
                                  struct gate_reading gates[GATE_COUNT]);
 
 /* --- recent_moves.c --- */
-/* Called when the switch is done, or when a DNS zone or the latch has accepted a change. If users
- * are now sent to the destination, calls bounds_note_arrival. */
-void move_note_redirect(struct state *state, uint32_t service);
-/* Notes that the users are in the active region. If an automatic move has brought them there, it
- * counts for `max_moves`, and the `cooldown` starts. */
-void bounds_note_arrival(struct state *state, uint32_t service);
-/* Called when a move has ended. Remembers a cut-over that has moved no users. */
-void bounds_note_end(struct state *state, uint32_t service);
 /* Whether a failover is exempt from `cooldown` and `max_moves` now, because the users' region is
  * down and hasn't answered since they arrived. A failure may follow the users, so no two moves in a
  * row are exempt. */
@@ -96,8 +138,6 @@ uint64_t bounds_fruitless_end_ms(const struct state *state, uint32_t service);
  * `until_ms` or between two of them. */
 uint32_t service_failed_moves(const struct state *state, uint32_t service, uint32_t region,
                               uint64_t until_ms);
-/* Adds one move to the service's recent moves, whose number the spec's key `max_moves` limits. */
-void service_note_move(struct state *state, uint32_t service);
 /* Returns the time at which the service's last `cooldown` started, or 0 if there was no automatic
  * move. */
 uint64_t service_last_move_ms(const struct state *state, uint32_t service);

@@ -11,11 +11,11 @@
 
 #include <assert.h>
 
-#include "apply/apply.h"
 #include "core/capacity.h"
 #include "core/errors.h"
 #include "core/steady.h"
 #include "past/past.h"
+#include "plan_rules.h"
 
 bool standing_is_starting(const struct state *state, uint32_t service, uint32_t region) {
     const struct execution *execution = &state->services[service].execution;
@@ -119,4 +119,10 @@ void standing_note_time(struct state *state, uint32_t service, uint64_t clocks_m
             s->back_ms[r] = since_ms + confirm_ms <= clocks_ms ? 0 : since_ms;
         }
     }
+}
+
+bool errors_became_death(const struct state *state, uint32_t service) {
+    return errors_are_the_reason(state, service) &&
+           standing_by_votes(state, service, state->services[service].suspect.region) ==
+               STANDING_DEAD;
 }

@@ -1,17 +1,11 @@
-/* Keeps regions that fail and recover repeatedly from causing moves. False alarms lengthen the
- * confirm window, and a region that was down must be alive for `confirm` before it can be the
- * destination of an automatic move. See core/steady.h; standing.c maintains the times. */
+/* Keeps regions that fail and recover repeatedly from causing moves: a region that was down must be
+ * alive for `confirm` before an automatic move may go there. See core/steady.h. standing.c
+ * maintains the times, and recent_moves.c lengthens the confirm window after false alarms. */
 #include "core/steady.h"
 
 #include "core/capacity.h"
 #include "core/policy.h"
 #include "plan_rules.h"
-
-uint64_t steady_confirm_ms(const struct state *state, uint32_t service) {
-    uint64_t confirm_ms = state->spec.services[service].policy.confirm_ms;
-    return service_recent_unsuspects(state, service) >= FLAP_MAX ? FLAP_CONFIRM_FACTOR * confirm_ms
-                                                                 : confirm_ms;
-}
 
 bool steady_is_voted_down(const struct state *state, uint32_t service, uint32_t region) {
     struct votes votes;

@@ -1,7 +1,6 @@
 /* Answers the questions of core/tries.h. apply/tries.c changes the state. */
 #include "core/tries.h"
 
-#include "apply/apply.h"
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/errors.h"
@@ -14,6 +13,12 @@
 /* No lowering follows a move or a repair within this time or the TTL, because that operation's last
  * messages may still be unsent, and DNS caches may still lead to the standby. */
 #define SETTLED_MS UINT64_C(300000)
+
+bool may_lower_standby(const struct state *state, uint32_t service) {
+    const struct service *s = &state->services[service];
+    return !s->suspect.open && !s->half_moved && !execution_is_open(&s->execution) &&
+           state->time_ms >= policy_cooldown_end_ms(state, service);
+}
 
 uint32_t tries_capacities(const struct spec_service *spec) {
     uint32_t capacities = 0;
@@ -109,13 +114,6 @@ bool tries_lowering_is_due(const struct state *state, uint32_t service, uint64_t
 }
 
 /* --- the open try, and its result --- */
-
-uint32_t tries_probed_region(const struct service *service) {
-    const struct execution *execution = &service->execution;
-    bool is_probed = execution->kind == EXECUTION_TRY && execution_is_open(execution) &&
-                     capacity_still_raised(service, execution->to) == 0;
-    return is_probed ? execution->to : NONE_INDEX;
-}
 
 const struct try_record *tries_find_record(const struct state *state, uint32_t service,
                                            uint32_t region) {

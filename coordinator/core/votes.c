@@ -4,9 +4,9 @@
  * docs/internals/protocol.md. */
 #include <assert.h>
 
-#include "apply/apply.h"
 #include "base/text.h"
 #include "core/policy.h"
+#include "plan_rules.h"
 
 /* The regions that have nodes. In this file, "voter" means such a region. Each has one vote. */
 struct voters {
@@ -122,4 +122,17 @@ bool region_is_silent(const struct state *state, uint32_t region) {
         }
     }
     return nodes > 0 && silent == nodes;
+}
+
+uint64_t value_at_rank(const uint64_t *values, uint32_t count, uint32_t rank) {
+    assert(count <= NODE_MAX && rank < NODE_MAX);
+    uint64_t sorted[NODE_MAX] = {0};
+    for (uint32_t i = 0; i < count; i++) {
+        uint32_t at = i;
+        for (; at > 0 && sorted[at - 1] < values[i]; at--) {
+            sorted[at] = sorted[at - 1];
+        }
+        sorted[at] = values[i];
+    }
+    return sorted[rank];
 }

@@ -122,19 +122,6 @@ void array_remove(void *array, size_t element_size, uint32_t *count, uint32_t in
     memset((char *)array + *count * element_size, 0, element_size);
 }
 
-uint64_t value_at_rank(const uint64_t *values, uint32_t count, uint32_t rank) {
-    assert(count <= NODE_MAX && rank < NODE_MAX);
-    uint64_t sorted[NODE_MAX] = {0};
-    for (uint32_t i = 0; i < count; i++) {
-        uint32_t at = i;
-        for (; at > 0 && sorted[at - 1] < values[i]; at--) {
-            sorted[at] = sorted[at - 1];
-        }
-        sorted[at] = values[i];
-    }
-    return sorted[rank];
-}
-
 static const struct {
     enum core_error (*apply)(struct apply *a);
     enum role least_role;

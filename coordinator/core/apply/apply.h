@@ -12,6 +12,7 @@
 #include "core/command.h"
 #include "core/policy.h"
 #include "core/state.h"
+#include "plan_rules.h"
 
 /* The log entry that is being applied, and the state that the entry changes. */
 struct apply {
@@ -58,21 +59,10 @@ struct execution *open_execution(struct apply *a, uint32_t service, uint32_t to,
  * execution is in any other phase. */
 void lapse(struct apply *a, uint32_t service, const char *why);
 
-/* Returns an error if a veto, a pause, or maintenance of the region `to` forbids a move. `skip` has
- * the bits of the gates that an operator has skipped by name. */
-enum core_error check_overrides(const struct state *state, uint32_t service, uint32_t to,
-                                uint32_t skip);
-
 /* Checks what the leader has put into a DECIDE entry (a failover) or a TURN entry (an undo or
  * redirection of a move). Returns true if all of the entry's gate readings pass, and the entry's
  * view of the replica set (the nodes' merged observations) allows an automatic promotion. */
 bool leaders_gates_pass(const struct state *state, const struct command_decide *c);
-
-/* Checks three gates that apply to every move, whether a person or Noctua starts it. Returns true
- * if all three pass. They are the gate target_healthy, the gate `debts`, and the limit on the
- * number of services in a region (`max_active`, a part of the gate target_ready). Gates whose bits
- * are in `skip` are ignored. See check_overrides for vetoes and pauses. */
-bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip);
 
 /* step.c and end.c */
 enum core_error apply_step(struct apply *a);
@@ -132,32 +122,26 @@ void turn_open(struct apply *a, bool undoes, const char *words);
 /* capacity.c */
 enum core_error apply_peak(struct apply *a);
 
-/* early_raise.c */
 enum core_error apply_raise(struct apply *a);
 /* Notes that the regions in the bitmask are no longer standbys that an early raise has left with
  * too many copies. */
 void early_raise_forget(struct service *service, uint32_t regions);
 
-/* standing.c */
-/* Updates the region's standing (its recent health, such as failing or dead). Called when a node's
- * opinion of the region has changed, or when the list of nodes has changed. */
-void standing_note_votes(struct state *state, uint32_t service, uint32_t region);
-/* Called when a move was opened at feature level 4 or higher. If the destination is a cold standby,
- * marks that region as down, because it runs no copies yet. Does nothing if the votes already say
- * that the region is alive. */
-void standing_note_move(struct state *state, uint32_t service);
-/* Called at each TICK entry, to update the standings that change with time, such as from failing to
- * dead. `clocks_ms` is the time that the clocks of a majority of the nodes have reached. */
-void standing_note_time(struct state *state, uint32_t service, uint64_t clocks_ms);
 /* Records that the service's outage has become worse than what people have answered so far. That
  * ends a rejection, and a new confirm window then announces the move again. */
 void outage_note_worse(struct apply *a, uint32_t service);
 
-/* Returns true if the step may have made a database in the destination writable, or may still do
- * so. That can happen in three ways. A request to promote a member, or a forced reconfiguration,
- * may still be under way. A replica set whose config prefers the destination moves its primary
- * there by itself. The runbook `before_switch` may promote any database. Defined in end.c. */
-bool step_may_promote(const struct step *step);
+/* bounds.c */
+/* Called when the switch is done, or when a DNS zone or the latch has accepted a change. If users
+ * are now sent to the destination, calls bounds_note_arrival. */
+void move_note_redirect(struct state *state, uint32_t service);
+/* Notes that the users are in the active region. If an automatic move has brought them there, it
+ * counts for `max_moves`, and the `cooldown` starts. */
+void bounds_note_arrival(struct state *state, uint32_t service);
+/* Called when a move has ended. Remembers a cut-over that has moved no users. */
+void bounds_note_end(struct state *state, uint32_t service);
+/* Adds one move to the service's recent moves, whose number the spec's key `max_moves` limits. */
+void service_note_move(struct state *state, uint32_t service);
 
 /* ledger.c */
 enum core_error apply_outage(struct apply *a);
@@ -324,10 +308,6 @@ enum core_error find_service_owned_by(const struct state *state, const struct co
  * element that becomes unused is zeroed. */
 void array_remove(void *array, size_t element_size, uint32_t *count, uint32_t index);
 
-/* Returns the value that would be at index `rank` if the values were sorted with the largest first.
- * There are at most NODE_MAX values, one for each node. */
-uint64_t value_at_rank(const uint64_t *values, uint32_t count, uint32_t rank);
-
 /* A placeholder for a service's last_move_end_ms, used at feature level 1 only. It means that a
  * person's move has ended, but its time is unknown because no TICK entry was committed during the
  * move. The next TICK replaces the placeholder with its own time. Until then, the cooldown blocks
@@ -340,18 +320,8 @@ static inline uint64_t committed_time_nonzero(const struct state *state) {
     return state->time_ms > 0 ? state->time_ms : 1;
 }
 
-static inline uint32_t majority(uint32_t count) {
-    return count / 2 + 1;
-}
-
 /* --- tries (core/tries.h) --- */
 
-/* Returns true if the service's standby may be scaled down now. That requires that the active
- * region isn't suspected, the service isn't half-moved, no operation is open, and the cooldown
- * after the last move is over. */
-bool may_lower_standby(const struct state *state, uint32_t service);
-/* Whether some service is moving to the region, and may need the quota that a try would take. */
-bool tries_is_region_needed(const struct state *state, uint32_t region);
 /* Called when a try has been opened, and when any execution has ended. */
 void tries_note_open(struct apply *a, uint32_t service);
 void tries_note_end(struct apply *a, uint32_t service);

@@ -37,10 +37,6 @@ static void set_writable(struct service *service, uint32_t regions, uint32_t act
     service->writable = regions == region_bit(active) ? 0 : regions;
 }
 
-uint32_t before_switch_stray_region(const struct service *service) {
-    return first_region_in(service->writable & ~region_bit(service->active));
-}
-
 uint32_t before_switch_from(const struct service *service, uint32_t to) {
     uint32_t others = service->writable & ~region_bit(to);
     others = others == 0 && to == service->active ? service->unfenced : others;
@@ -237,28 +233,6 @@ bool before_switch_awaits_program(const struct state *state, const struct run *r
 
 /* --- pauses --- */
 
-bool before_switch_is_under_pause(const struct state *state, const struct run *run) {
-    if (!run_is_before_switch(run) || run->phase != RUN_OPEN) {
-        return false;
-    }
-    const struct execution *execution =
-        &state->services[state_find_service(state, run->service)].execution;
-    return execution_has_stages(execution) &&
-           (execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
-           state_override(state, OVERRIDE_PAUSE, run->service, NULL) != NULL;
-}
-
-bool before_switch_spares_writes(const struct state *state, const struct run *run) {
-    const struct ruling *ruling = &state->services[state_find_service(state, run->service)].ruling;
-    return run_is_before_switch(run) && ruling->epoch == run->epoch &&
-           ruling->reason == REASON_NEW_WRITES;
-}
-
-bool before_switch_is_paused(const struct state *state, const struct run *run) {
-    return before_switch_is_under_pause(state, run) &&
-           run->steps[run->step].phase == RUN_STEP_WAITING;
-}
-
 void before_switch_follow_pauses(struct apply *a) {
     uint64_t now_ms = a->command->wall_ms;
     for (uint32_t i = 0; i < a->state->run_count; i++) {
@@ -281,19 +255,6 @@ void before_switch_follow_pauses(struct apply *a) {
 }
 
 /* --- the step and its run --- */
-
-uint64_t before_switch_end_index(const struct state *state, uint32_t service) {
-    const struct spec_service *spec = &state->spec.services[service];
-    for (uint64_t i = 1; i <= state->event_count && i <= EVENT_MAX; i++) {
-        const struct event *event = &state->events[(state->event_count - i) % EVENT_MAX];
-        bool is_end = event->kind == EVENT_RUN_ENDED || event->kind == EVENT_RUN_ASKS;
-        if (is_end && text_equal(event->service, spec->name) &&
-            text_equal(event->subject, spec->before_switch)) {
-            return event->index;
-        }
-    }
-    return 0;
-}
 
 /* Returns the execution's step `before_switch` if it is under way, or else NULL. */
 static struct step *find_open_step(struct execution *execution) {

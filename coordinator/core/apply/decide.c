@@ -133,24 +133,6 @@ static enum core_error check_evidence(const struct apply *a) {
     return confirmed >= majority(state->node_count) ? CORE_OK : CORE_NOT_CONFIRMED;
 }
 
-enum core_error check_overrides(const struct state *state, uint32_t service, uint32_t to,
-                                uint32_t skip) {
-    assert(service < SERVICE_MAX);
-    const char *name = state->services[service].name;
-    if ((skip & GATE_BIT(GATE_VETOED)) == 0 &&
-        state_override(state, OVERRIDE_VETO, name, NULL) != NULL) {
-        return CORE_VETOED;
-    }
-    if ((skip & GATE_BIT(GATE_PAUSED)) == 0 &&
-        state_override(state, OVERRIDE_PAUSE, name, NULL) != NULL) {
-        return CORE_PAUSED;
-    }
-    if ((skip & GATE_BIT(GATE_TARGET_MAINTENANCE)) == 0 && under_maintenance(state, service, to)) {
-        return CORE_MAINTENANCE;
-    }
-    return CORE_OK;
-}
-
 /* Recomputes the gates about the replica set and the watched databases, from what the log entry
  * says of them (`view` and `findings`). Returns true if each gate passes or is skipped. These gates
  * apply to every move, whoever asked for it. See invariants 6 and 37
@@ -392,20 +374,6 @@ enum core_error apply_decide(struct apply *a) {
     return CORE_OK;
 }
 
-bool operator_gates_pass(const struct state *state, uint32_t service, uint32_t to, uint32_t skip) {
-    uint32_t failing = 0;
-    if (!destination_is_healthy(state, service, to)) {
-        failing |= GATE_BIT(GATE_TARGET_HEALTHY);
-    }
-    if (!destination_has_room(state, service, to)) {
-        failing |= GATE_BIT(GATE_TARGET_READY);
-    }
-    if (state->services[service].debt_count >= DEBT_MAX) {
-        failing |= GATE_BIT(GATE_DEBTS);
-    }
-    return (failing & ~skip) == 0;
-}
-
 /* Returns true if the command names a valid epoch for its operation. That is normally the service's
  * epoch plus one. Only an adoption may name a higher epoch. This is needed after the nodes' disks
  * were restored from older copies: the fences at the targets then have higher epochs than the group
@@ -416,12 +384,6 @@ static bool epoch_is_right(const struct state *state, const struct service *serv
     bool may_leap = may_jump && state_has(state, FEATURE_SUCCESSORS) && c->epoch <= JUMP_MAX;
     return c->epoch > service->epoch &&
            (may_leap || c->epoch - service->epoch <= (may_jump ? ADOPT_EPOCHS_MAX : 1));
-}
-
-bool may_lower_standby(const struct state *state, uint32_t service) {
-    const struct service *s = &state->services[service];
-    return !s->suspect.open && !s->half_moved && !execution_is_open(&s->execution) &&
-           state->time_ms >= policy_cooldown_end_ms(state, service);
 }
 
 static enum core_error check_move(const struct apply *a, const struct command_move *c,

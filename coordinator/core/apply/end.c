@@ -26,10 +26,6 @@ static bool can_never_start(const struct execution *execution, uint32_t step) {
     return false;
 }
 
-bool step_may_promote(const struct step *step) {
-    return step_kinds[step->kind].may_promote && step->attempts > 0 && step->phase != STEP_REFUSED;
-}
-
 static enum execution_result compute_execution_result(const struct execution *execution) {
     uint32_t released = 0;
     uint32_t failed = 0;

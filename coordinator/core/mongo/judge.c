@@ -35,20 +35,6 @@ uint32_t mongo_hold_s(const struct mongo_facts *facts) {
     return seconds < HOLD_LEAST_S ? HOLD_LEAST_S : seconds > HOLD_MOST_S ? HOLD_MOST_S : seconds;
 }
 
-uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime *optime) {
-    if (head->seconds == 0 || optime->seconds == 0) {
-        return UINT64_MAX;
-    }
-    if (mongo_optime_compare(optime, head) >= 0) {
-        return 0;
-    }
-    if (head->wall_ms != 0 && optime->wall_ms != 0) {
-        return head->wall_ms > optime->wall_ms ? head->wall_ms - optime->wall_ms : 0;
-    }
-    uint64_t seconds = head->seconds > optime->seconds ? head->seconds - optime->seconds : 0;
-    return (seconds + 1) * 1000;
-}
-
 /* Returns true if `a` is a better member to promote than `b`. The member with the newer optime
  * (position in the oplog) wins, then the one with the higher priority, then the one with the lower
  * ID. */

@@ -83,3 +83,17 @@ struct mongo_loss mongo_loss(const struct mongo_view *view, uint32_t member) {
     loss.writes = writes_in(view->facts.write_rate_milli, loss.lag_ms);
     return loss;
 }
+
+uint64_t mongo_lag_ms(const struct mongo_optime *head, const struct mongo_optime *optime) {
+    if (head->seconds == 0 || optime->seconds == 0) {
+        return UINT64_MAX;
+    }
+    if (mongo_optime_compare(optime, head) >= 0) {
+        return 0;
+    }
+    if (head->wall_ms != 0 && optime->wall_ms != 0) {
+        return head->wall_ms > optime->wall_ms ? head->wall_ms - optime->wall_ms : 0;
+    }
+    uint64_t seconds = head->seconds > optime->seconds ? head->seconds - optime->seconds : 0;
+    return (seconds + 1) * 1000;
+}

@@ -9,6 +9,18 @@
 
 struct apply;
 
+bool follows_level4(const struct execution *execution);
+
+/* What Noctua does with an open move whose destination is unable to take over. */
+enum move_way_out {
+    WAY_NONE,
+    WAY_END,     /* state_apply ends the move at the next TICK entry */
+    WAY_UNDO,    /* the leader proposes a TURN entry that leads back to the active region */
+    WAY_REDIRECT /* the leader proposes a TURN entry that leads to a third region */
+};
+
+enum move_way_out level4_way_out_of(const struct state *state, uint32_t service);
+
 /* Returns why a step of this kind must wait, given the standings (recent health) of the move's
  * origin and destination, or HOLD_NONE if the step may go ahead. */
 enum move_hold level4_hold_of(const struct state *state, uint32_t service, enum step_kind kind);

@@ -7,7 +7,6 @@
 #include "core/steady.h"
 #include "past/past.h"
 #include "plan_rules.h"
-#include "words.h"
 
 enum move_hold old_move_hold_of(const struct state *state, uint32_t service, enum step_kind kind) {
     const struct service *s = &state->services[service];
@@ -36,16 +35,6 @@ enum move_hold old_move_hold_of(const struct state *state, uint32_t service, enu
     return is_no_better && !move_has_promoted(execution) ? HOLD_SICK : HOLD_NONE;
 }
 
-void old_move_note_time(struct apply *a, uint32_t service) {
-    const struct state *state = a->state;
-    const struct service *s = &state->services[service];
-    if (old_move_hold_of(state, service, STEP_SWITCH) != HOLD_NONE &&
-        s->execution.phase == EXECUTION_RUNNING && !move_has_promoted(&s->execution) &&
-        votes_say_alive(state, service, s->active) && region_is_steady(state, service, s->active)) {
-        execution_withdraw(a, service, WORDS_WITHDRAWN);
-    }
-}
-
 bool old_move_keeps_users(const struct state *state, uint32_t service) {
     const struct service *s = &state->services[service];
     return !execution_has_stages(&s->execution) && votes_say_alive(state, service, s->active);
@@ -61,22 +50,4 @@ bool old_move_only_raises(const struct service *service) {
     const struct execution *execution = &service->execution;
     return old_move_is_uncounted(execution) && !execution_is_moving(execution) &&
            service->active == execution->to;
-}
-
-void old_move_count(struct apply *a, uint32_t service) {
-    struct service *s = &a->state->services[service];
-    const struct execution *execution = &s->execution;
-    if (execution->begun_index == 0 || execution->withdrawn) {
-        return;
-    }
-    if (execution->automatic || !state_has(a->state, FEATURE_AUTOMATIC_COOLDOWN)) {
-        /* Committed time advances only with TICK entries, so it may be days behind. If no TICK has
-         * come during a person's move, the move's end is therefore stored as MOVE_END_UNTIMED_MS,
-         * and the next TICK fills in the real time. */
-        bool timed = a->state->tick_index > execution->decide_index || execution->automatic;
-        s->last_move_end_ms = timed ? committed_time_nonzero(a->state) : MOVE_END_UNTIMED_MS;
-    }
-    if (execution->automatic) {
-        service_note_move(a->state, service);
-    }
 }

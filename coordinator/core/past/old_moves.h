@@ -4,8 +4,9 @@
 #ifndef CORE_OLD_MOVES_H
 #define CORE_OLD_MOVES_H
 
-#include "apply/apply.h"
 #include "core/move.h"
+
+struct apply;
 
 /* Returns why a step of this kind must wait, or HOLD_NONE. This is move_hold_of for moves that were
  * opened below feature level 4. Only the steps `before_switch` and `switch` of an automatic move

@@ -1,8 +1,10 @@
-/* Chooses the destination of a failover, or of a turn (an undo or redirection of an open move). */
+/* Chooses the destination of a failover, of a turn (an undo or redirection of an open move), and of
+ * an early raise. */
 #include <assert.h>
 #include <string.h>
 
 #include "core/capacity.h"
+#include "core/early_raise.h"
 #include "core/move.h"
 #include "core/rule.h"
 #include "plan_rules.h"
@@ -73,4 +75,25 @@ enum gate policy_choose_turn(const struct state *state, const struct policy_inpu
     return *ret_to == NONE_INDEX || move_turn_only_ends(s, *ret_to)
                ? GATE_COUNT
                : policy_read_turn_gates(state, input, service, *ret_to, gates);
+}
+
+uint32_t early_raise_choose(const struct state *state, const struct policy_input *input,
+                            uint32_t service) {
+    const struct suspect *suspect = &state->services[service].suspect;
+    enum gate why_not[REGION_MAX];
+    if (!suspect->open || state->spec.services[service].policy.prepare != PREPARE_SUSPECTED) {
+        return NONE_INDEX;
+    }
+    uint32_t region = policy_choose_destination(state, input, service, why_not);
+    /* If no region qualifies for an automatic failover now, scale up the first region that could
+     * still become the destination. A person may move to a region that is ruled out, and so may
+     * Noctua if the active region goes from failing some probes to being dead. */
+    for (uint32_t r = 0; region == NONE_INDEX && r < state->spec.region_count; r++) {
+        bool may_come =
+            why_not[r] != GATE_MONGO_MEMBER && early_raise_refusal(state, service, r) == CORE_OK;
+        region = may_come ? r : NONE_INDEX;
+    }
+    bool is_due = region != NONE_INDEX && (suspect->raised >> region & 1) == 0 &&
+                  early_raise_refusal(state, service, region) == CORE_OK;
+    return is_due ? region : NONE_INDEX;
 }

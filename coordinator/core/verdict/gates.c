@@ -5,7 +5,6 @@
 
 #include <assert.h>
 
-#include "apply/apply.h"
 #include "core/clocks.h"
 #include "core/debts.h"
 #include "core/errors.h"

@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "apply/apply.h"
 #include "base/text.h"
 #include "core/before_switch.h"
 #include "core/capacity.h"

@@ -80,7 +80,7 @@ REPLACEMENTS = {
     "skip-ignored": mutant(
         "a move is ended or undone although a person has skipped `target_healthy`",
         [TURNED, ENDED],
-        [(MOVE, "(execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;", "true;")]),
+        [(CORE + "move_progress.c", "(execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;", "true;")]),
     "ended-after-promotion": mutant(
         "a move that may have promoted something is ended, and not undone",
         [ENDED],
@@ -120,7 +120,8 @@ BOUNDS_AND_RECORDS = {
     "people-counted": mutant(
         "`max_moves` counts people's moves",
         PACE,
-        [(BOUNDS, "if (execution->automatic && !execution->is_counted) {", "if (!execution->is_counted) {")],
+        [(CORE + "apply/bounds.c",
+          "if (execution->automatic && !execution->is_counted) {", "if (!execution->is_counted) {")],
         options=RANDOM_QUICK),
     "fruitless-turn": mutant(
         "a move is redirected after two fruitless cut-overs", [FRUITLESS], turn_ignores("GATE_FLAPPING")),
@@ -136,7 +137,8 @@ BOUNDS_AND_RECORDS = {
     "users-follow-switch": mutant(
         "the users count as moved at the switch, before any record has changed",
         ["Noctua knows where it has sent the users (38)"],
-        [(MOVE, "bool has = execution_find_step(execution, STEP_DNS) == NULL;", "bool has = true;")],
+        [(CORE + "move_progress.c",
+          "bool has = execution_find_step(execution, STEP_DNS) == NULL;", "bool has = true;")],
         options=RANDOM_QUICK),
 }
 

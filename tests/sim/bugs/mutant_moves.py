@@ -171,7 +171,7 @@ MEMORY = {
         "NOCTUA_FROM comes from the last move, and not from the regions that may be writable",
         [STORE, "before_switch is told the other region (41)"],
         [(RUNBOOK, "from != NONE_INDEX ? from : execution->from", "execution->from"),
-         (MOVE, "from == to && stray != NONE_INDEX ? stray : from;", "from;")],
+         (CORE + "move_progress.c", "from == to && stray != NONE_INDEX ? stray : from;", "from;")],
         options=("--with", "before-switch,capacity,third-region,two-services"),
     ),
     "writable-forgotten": Mutant(
@@ -214,7 +214,7 @@ MEMORY = {
     "runbook-ignores-pause": Mutant(
         "a pause doesn't hold a move between the steps of its runbook",
         ["a pause holds every step (43)"],
-        [(RUNBOOK, "return execution_has_stages(execution) &&", "return false &&")],
+        [(CORE + "before_switch.c", "return execution_has_stages(execution) &&", "return false &&")],
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),
     ),
     "pause-uses-time-out": Mutant(

@@ -111,14 +111,14 @@ MUTANTS |= {
     "cooldown-from-start": Mutant(
         "the cooldown counts from the beginning of the last move",
         ["cooldown (9)"],
-        [(CORE + "recent_moves.c", "s->last_move_end_ms = committed_time_nonzero(state);",
+        [(CORE + "apply/bounds.c", "s->last_move_end_ms = committed_time_nonzero(state);",
           "s->last_move_end_ms = s->execution.start_ms + 1;")],
         options=("--staged", "decisions"),
     ),
     "cooldown-of-a-switchover": Mutant(
         "what a person moved holds the next failover up",
         ["cooldown (9)", "a failure is followed by a move (22)", "users are brought to a region that can serve them (22)"],
-        [(CORE + "recent_moves.c", "        if (execution->automatic) {", "        if (true) {")],
+        [(CORE + "apply/bounds.c", "        if (execution->automatic) {", "        if (true) {")],
     ),
     "max-moves-ignored": Mutant(
         "a service moves by itself as often as it likes",
@@ -200,7 +200,7 @@ MUTANTS |= {
     "veto-ignored": Mutant(
         "a veto doesn't hold a decision",
         ["no DECIDE under an override (8)"],
-        [(CORE + "apply/decide.c", "state_override(state, OVERRIDE_VETO, name, NULL) != NULL) {",
+        [(CORE + "destination.c", "state_override(state, OVERRIDE_VETO, name, NULL) != NULL) {",
           "state_override(state, OVERRIDE_VETO, name, NULL) == (const void *)1) {"),
          (CORE + "verdict/gates.c", "OVERRIDE_VETO", "OVERRIDE_KIND_COUNT"),
          (CORE + "state.c", "bool waits = execution->automatic &&", "bool waits = false &&")],
@@ -234,7 +234,7 @@ MUTANTS |= {
         "probes that began before SUSPECT count as evidence",
         ["verdict (5)"],
         [(CORE + "apply/decide.c", "cited->first_index >= suspect->index &&", ""),
-         (CORE + "verdict/policy.c", "first_index", "last_index")],
+         (CORE + "verdict/evidence.c", "first_index", "last_index")],
         options=("--wild",),
     ),
     "failure-stands-for-ever": Mutant(
@@ -275,8 +275,8 @@ MUTANTS |= {
         [(CORE + "votes.c", "tally_voters(&voters, saying[OPINION_DOWN])",
           "tally_voters(&voters, saying[OPINION_DOWN] | saying[OPINION_UNKNOWN])"),
          (CORE + "apply/decide.c", "votes_tally(state, c->from, down)", "votes_tally(state, c->from, down | ~0U)"),
-         (CORE + "verdict/policy.c", "votes_tally(state, region, down)", "votes_tally(state, region, down | ~0U)"),
-         (CORE + "verdict/policy.c", "votes_tally(state, region, nodes_down_ignoring_tick)",
+         (CORE + "verdict/evidence.c", "votes_tally(state, region, down)", "votes_tally(state, region, down | ~0U)"),
+         (CORE + "verdict/evidence.c", "votes_tally(state, region, nodes_down_ignoring_tick)",
           "votes_tally(state, region, nodes_down_ignoring_tick | ~0U)"),
          (CORE + "apply/decide.c", "return down_since && fresh ? CORE_OK : CORE_EVIDENCE;",
           "return down_since && fresh ? CORE_OK : CORE_OK;")],
@@ -286,7 +286,7 @@ MUTANTS |= {
         "half of `confirm` is enough",
         ["confirmed (5)"],
         [(CORE + "apply/decide.c", "suspect_age_ms >= confirm_ms;", "suspect_age_ms >= confirm_ms / 2;"),
-         (CORE + "steady.c", "confirm_ms = state->spec.services[service].policy.confirm_ms;",
+         (CORE + "recent_moves.c", "confirm_ms = state->spec.services[service].policy.confirm_ms;",
           "confirm_ms = state->spec.services[service].policy.confirm_ms / 2;")],
         options=("--wild",),
     ),
@@ -513,7 +513,7 @@ MUTANTS |= {
         "a slot whose run has ended begins another one",
         ["each slot begins one run (29)"],
         [(CORE + "apply/run_slots.c", "c->choice != SLOT_NOTED && c->slot_ms <= record->slot_ms", "false"),
-         (CORE + "schedule.c", "(counts && slot_ms <= record->slot_ms)", "(counts && slot_ms < record->slot_ms)")],
+         (CORE + "verdict/slots.c", "(counts && slot_ms <= record->slot_ms)", "(counts && slot_ms < record->slot_ms)")],
         options=("--with", "runbooks"),
     ),
     "runbook-before-lease": Mutant(
@@ -570,7 +570,7 @@ MUTANTS |= {
     "false-alarms-stop": Mutant(
         "five false alarms keep a service in a region that dies afterwards",
         ["users are served", "users are brought to a region that can serve them (22)"],
-        [(CORE + "steady.c", "? FLAP_CONFIRM_FACTOR * confirm_ms", "? 400 * confirm_ms")],
+        [(CORE + "recent_moves.c", "? FLAP_CONFIRM_FACTOR * confirm_ms", "? 400 * confirm_ms")],
         options=("--story", "then-dead"),
     ),
 }

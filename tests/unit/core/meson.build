@@ -101,3 +101,9 @@ diagrams = executable(
 internals_folder = meson.project_source_root() / 'docs/internals'
 run_target('diagrams', command: [diagrams, '--write', internals_folder])
 test('core_diagrams', diagrams, args: ['--check', internals_folder], suite: 'unit')
+
+floor_arguments = []
+foreach floor, names : core_floors
+  floor_arguments += floor + '=' + ','.join(names)
+endforeach
+test('core_floors', files('check-floors'), args: [core_library, floor_arguments], suite: 'unit')

@@ -1,5 +1,6 @@
 /* A move whose destination is dead: the leader ends it, undoes it, or redirects it. These tests
  * play the rule and apply together. test_rule.c and test_rulings.c test each by itself. */
+#include "apply/apply.h"
 #include "mongo_test.h"
 #include "plan_rules.h"
 #include "play.h"
