@@ -10,6 +10,7 @@ base_dep = declare_dependency(
     'checksum.c',
     'clock.c',
     'directory.c',
+    'duration.c',
     'entropy.c',
     'error.c',
     'file.c',

@@ -17,6 +17,7 @@
 #include "core/early_raise.h"
 #include "core/tries.h"
 #include "driver/target_of.h"
+#include "readings/table.h"
 
 /* The delay before a retry starts at AGAIN_FIRST_MS, and doubles after each failure up to
  * AGAIN_LONGEST_MS. */
@@ -43,7 +44,6 @@ struct request {
     uint64_t suspect_index;
     uint32_t capacity, region;
     char service[NAME_SIZE];
-    char trouble[256]; /* why the last request failed; "" if it didn't */
     uint64_t pause_ms; /* the delay between the last failure and the retry */
     uint64_t due_ms;   /* when to try next; UINT64_MAX once the request has been accepted */
     bool is_busy;
@@ -59,6 +59,27 @@ struct early_raiser {
     uint32_t busy_count;
 };
 
+/* Writes into the table of readings why the request has failed, or "" if it hasn't or is no longer
+ * wanted. A request from an earlier suspicion may change only its own words. */
+static void show_trouble(const struct request *request, const char *trouble) {
+    const struct poller *poller = &request->raiser->poller;
+    if (!poller->leads) {
+        return;
+    }
+    const struct state *state = poller_state(poller);
+    uint32_t s = state_find_service(state, request->service);
+    if (s == NONE_INDEX) {
+        return;
+    }
+    struct copies_reading *reading = service_row_copies(
+        readings_row(poller->options.readings, state, s), request->capacity, request->region);
+    if (request->suspect_index == state->services[s].suspect.index ||
+        request->suspect_index == reading->raise_suspect_index) {
+        reading->raise_suspect_index = request->suspect_index;
+        (void)TEXT_COPY(reading->raise_trouble, trouble);
+    }
+}
+
 static void on_sent(void *context, const struct driver_sent *sent) {
     struct request *request = context;
     const struct poller *poller = &request->raiser->poller;
@@ -71,13 +92,14 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     LOG_EVENT(EFFECT_SENT, LOG_TEXT("service", request->service), LOG_TEXT("step", "early-raise"),
               LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
     if (sent->reply == DRIVER_REPLY_ACCEPTED) {
-        request->trouble[0] = '\0';
+        show_trouble(request, "");
         request->due_ms =
             request->suspect_index == 0 ? poller_now_ms(poller) + DEFEND_EVERY_MS : UINT64_MAX;
         return;
     }
-    (void)snprintf(request->trouble, sizeof request->trouble, "the early raise failed: %.230s",
-                   sent->message);
+    char trouble[REASON_SIZE];
+    (void)snprintf(trouble, sizeof trouble, "the early raise failed: %.230s", sent->message);
+    show_trouble(request, trouble);
     request->pause_ms = backoff_next_ms(request->pause_ms, AGAIN_FIRST_MS, AGAIN_LONGEST_MS);
     request->due_ms = poller_now_ms(poller) + request->pause_ms;
 }
@@ -144,6 +166,7 @@ static void drop_unwanted(struct poller *poller) {
             request->is_wanted = false;
             link = &request->next;
         } else {
+            show_trouble(request, "");
             *link = request->next;
             free(request);
         }
@@ -170,14 +193,6 @@ static void send_due_requests(struct poller *poller) {
         }
     }
     drop_unwanted(poller);
-}
-
-const char *early_raiser_trouble(const struct early_raiser *raiser, uint32_t service,
-                                 uint32_t capacity, uint32_t region) {
-    const struct service *s = &poller_state(&raiser->poller)->services[service];
-    const struct request *request =
-        find_request(raiser, s->name, s->suspect.index, capacity, region);
-    return request == NULL ? "" : request->trouble;
 }
 
 struct early_raiser *early_raiser_create(const struct poller_options *options) {

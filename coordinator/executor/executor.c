@@ -57,9 +57,13 @@ static void on_effect(void *context, const struct effect *effect) {
     };
     struct executor *executor = context;
     struct task *task = find_or_create_task(executor, effect);
-    if (task != NULL && !task->busy && executor_now(executor) >= task->next_ms) {
+    if (task == NULL) {
+        return;
+    }
+    if (!task->busy && executor_now(executor) >= task->next_ms) {
         rounds[effect->kind](task, effect->service);
     }
+    task_show_trouble(task);
 }
 
 /* Returns the time until the earliest waiting task is due, but at most LOOK_AGAIN_MS. */
@@ -151,19 +155,6 @@ void executor_lead(struct executor *executor, bool leads, uint64_t term) {
     } else if (!executor->closing) {
         uv_timer_stop(&executor->timer);
     }
-}
-
-const char *executor_trouble(const struct executor *executor, const char *service, uint32_t step) {
-    const struct state *state = executor_state(executor);
-    uint32_t s = state_find_service(state, service);
-    for (uint32_t i = 0; executor->leads && s != NONE_INDEX && i < executor->task_count; i++) {
-        const struct task *task = &executor->tasks[i];
-        if (task->step == step && text_equal(task->service, service) &&
-            task->term == executor->term && task->epoch == state->services[s].execution.epoch) {
-            return task->trouble;
-        }
-    }
-    return "";
 }
 
 void executor_close(struct executor *executor, void (*on_closed)(void *context), void *context) {

@@ -21,6 +21,7 @@ executor_dependencies = [
   core_dep,
   codec_dep,
   config_dep,
+  readings_dep,
   program_dep,
   poller_dep,
   http_dep,

@@ -378,8 +378,8 @@ static void await_move(struct work *work, const struct run *run, uint64_t passed
     if (passed_ms < LATCHED_AFTER_MS || !run_move_is_latched(state, run)) {
         return;
     }
-    enum answers_result answers =
-        options->dns_answers(options->context, state_find_service(state, run->service));
+    uint32_t service = state_find_service(state, run->service);
+    enum answers_result answers = readings_dns(options->readings, state, service).answers.result;
     if (answers == ANSWERS_ELSEWHERE) {
         (void)TEXT_COPY(work->trouble, "the latch is written, but DNS leads to another region");
     } else if (answers != ANSWERS_NOT_YET) {

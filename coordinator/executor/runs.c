@@ -11,6 +11,7 @@
 #include "core/before_switch.h"
 #include "core/pending.h"
 #include "run_work.h"
+#include "readings/table.h"
 
 #define LOOK_EVERY_MS 1000
 
@@ -46,7 +47,16 @@ static void finish_if_idle(struct runs *runs) {
     }
 }
 
+static void show_troubles(const struct runs *runs) {
+    for (uint32_t i = 0; runs->leads && i < RUN_MAX; i++) {
+        struct run_trouble *shown = &runs->options.readings->run_troubles[i];
+        shown->number = runs->works[i].number;
+        (void)TEXT_COPY(shown->words, runs->works[i].trouble);
+    }
+}
+
 static void on_request_ended(struct runs *runs, bool has_progressed) {
+    show_troubles(runs);
     if (has_progressed) {
         schedule_round(runs, 0);
     }
@@ -140,6 +150,7 @@ static void on_timer(uv_timer_t *timer) {
         advance_run(runs, i);
         any = any || run_is_open(&state->runs[i]);
     }
+    show_troubles(runs);
     if (any) {
         schedule_round(runs, LOOK_EVERY_MS);
     }
@@ -166,15 +177,6 @@ void runs_lead(struct runs *runs, bool leads, uint64_t term) {
         (void)uv_timer_stop(&runs->timer);
     }
     schedule_round(runs, 0);
-}
-
-const char *runs_trouble(const struct runs *runs, uint64_t number) {
-    for (uint32_t i = 0; i < RUN_MAX; i++) {
-        if (runs->leads && runs->works[i].number == number) {
-            return runs->works[i].trouble;
-        }
-    }
-    return "";
 }
 
 struct runs *runs_create(const struct runs_options *options) {

@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "driver/target_of.h"
 #include "test_point.h"
+#include "readings/table.h"
 
 uint64_t executor_now(const struct executor *executor) {
     return clock_boottime_ms(executor->options.clock);
@@ -56,6 +57,19 @@ uint64_t task_tried_ms(struct task *task) {
     return now_ms - task->first_ms;
 }
 
+void task_show_trouble(const struct task *task) {
+    const struct executor *executor = task->executor;
+    if (!executor->leads || executor->term != task->term) {
+        return;
+    }
+    const struct state *state = executor_state(executor);
+    uint32_t s = state_find_service(state, task->service);
+    if (s != NONE_INDEX && state->services[s].execution.epoch == task->epoch) {
+        service_row_set_step_trouble(readings_row(executor->options.readings, state, s),
+                                     task->epoch, task->step, task->trouble);
+    }
+}
+
 void task_begin(struct task *task) {
     assert(!task->busy);
     task->busy = true;
@@ -68,6 +82,7 @@ void task_end(struct task *task, uint32_t delay_ms) {
     task->busy = false;
     task->executor->busy_count--;
     task->next_ms = executor_now(task->executor) + delay_ms;
+    task_show_trouble(task);
     task->executor->on_task_ended(task->executor);
 }
 
@@ -91,6 +106,7 @@ void task_propose(struct task *task, enum command_kind kind, const struct comman
     struct command command = {
         .kind = kind, .term = executor->term, .wall_ms = clock_wall_ms(executor->options.clock)};
     task->proposed = kind;
+    task_show_trouble(task);
     command.step = *fields;
     (void)text_clean(command.step.detail); /* a target's message may hold any bytes */
     executor->options.proposer.propose(executor->options.proposer.context, &command, on_done, task);

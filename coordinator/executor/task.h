@@ -222,6 +222,9 @@ uint64_t task_tried_ms(struct task *task);
 void task_begin(struct task *task);
 /* Ends the round. The next round starts after delay_ms at the earliest. */
 void task_end(struct task *task, uint32_t delay_ms);
+/* Writes task->trouble into the table of readings, unless the task is of an earlier term or
+ * execution. */
+void task_show_trouble(const struct task *task);
 /* Ends the task's round because of a problem. `noctuactl status` shows the text `trouble`. The next
  * round starts after a growing back-off with jitter. */
 void task_end_in_trouble(struct task *task, const char *trouble);

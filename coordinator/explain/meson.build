@@ -2,7 +2,7 @@
 # call upwards doesn't compile.
 explain_dep = declare_dependency(
   include_directories: include_directories('include'),
-  dependencies: [base_dep, core_dep, config_dep, jansson_dep],
+  dependencies: [base_dep, core_dep, config_dep, readings_dep, jansson_dep],
 )
 foreach floor : ['words', 'judge', 'ready', 'concerns', 'documents']
   subdir(floor)

@@ -6,109 +6,8 @@
 
 #include "base/log.h"
 #include "base/text.h"
-#include "core/capacity.h"
-#include "core/rule.h"
-#include "explain/check_doubt.h"
-#include "explain/dns.h"
 #include "explain/facts.h"
 #include "explain/waiting_steps.h"
-
-/* --- what only the leader knows --- */
-
-static const char *find_step_trouble(const void *context, const char *service, uint32_t step) {
-    const struct noctuad *node = context;
-    return executor_trouble(node->executor, service, step);
-}
-
-static void find_target(const void *context, const char *service, const char *zone,
-                        struct target_facts *ret) {
-    const struct noctuad *node = context;
-    inspector_find_facts(node->inspector, service, zone, ret);
-}
-
-static bool find_copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
-                        struct copies_facts *ret) {
-    const struct noctuad *node = context;
-    capacity_watch_find_facts(node->capacity_watch, service, capacity, region, ret);
-    if (ret->read_ms != 0) {
-        const char *trouble = early_raiser_trouble(node->early_raiser, service, capacity, region);
-        ret->words = trouble[0] != '\0' ? trouble : ret->words;
-    }
-    ret->are_unheld_workers =
-        ret->are_unheld_workers &&
-        leases_wait_ms(&node->leases, node->state, service, clock_boottime_ms(node->clock)) == 0;
-    return ret->known;
-}
-
-static void find_latch(const void *context, uint32_t service, struct latch_facts *ret) {
-    const struct noctuad *node = context;
-    latch_watch_find_facts(node->latch_watch, node->inspector, service, ret);
-}
-
-static const char *find_run_trouble(const void *context, uint64_t number) {
-    const struct noctuad *node = context;
-    return runs_trouble(node->runs, number);
-}
-
-static void find_dns(const void *context, uint32_t service, struct dns_facts *ret) {
-    const struct noctuad *node = context;
-    dns_watch_find(node->dns_watch, service, ret);
-    rehearsal_watch_find(node->rehearsal_watch, service, ret->rehearsals);
-    served_watch_find_way(node->served_watch, service, &ret->way);
-}
-
-static void find_served(const void *context, uint32_t service, struct served_facts *ret) {
-    const struct noctuad *node = context;
-    served_watch_find(node->served_watch, service, ret);
-}
-
-static bool find_names(const void *context, uint32_t service, struct name_findings *findings) {
-    const struct noctuad *node = context;
-    return name_watch_find(node->name_watch, service, findings);
-}
-
-void node_survey_names(void *context, uint32_t service, name_survey_cb callback,
-                       void *callback_context) {
-    struct noctuad *node = context;
-    name_watch_survey(node->name_watch, service, callback, callback_context);
-}
-
-static void find_backup(const void *context, uint32_t service, uint32_t backup,
-                        struct backup_facts *ret) {
-    const struct noctuad *node = context;
-    backup_watch_find(node->backup_watch, service, backup, ret);
-}
-
-static struct check_doubt find_check_doubt(const void *context, uint32_t service, uint32_t region,
-                                           uint32_t check) {
-    const struct noctuad *node = context;
-    if (!observer_has_current_spec(&node->observer)) {
-        return (struct check_doubt){DOUBT_NOT_PASSING, 0};
-    }
-    return probe_engine_doubt(node->observer.engine, service, region,
-                              node->state->spec.services[service].checks[check].name);
-}
-
-static struct source_doubts find_alarm_doubts(const void *context, uint32_t service,
-                                              uint32_t region, uint32_t check) {
-    const struct noctuad *node = context;
-    if (!observer_has_current_spec(&node->observer)) {
-        return (struct source_doubts){0};
-    }
-    return cloudwatch_checks_doubts(node->observer.cloudwatch, service, region, check);
-}
-
-static const struct database_warnings *find_database_warnings(const void *context, uint32_t service,
-                                                              uint32_t database, uint32_t region) {
-    const struct noctuad *node = context;
-    return database_watch_warnings(node->database_watch, service, database, region);
-}
-
-/* --- what every node knows --- */
-
-static bool is_paged(const void *context, enum alarm alarm, const char *service) {
-    return (incidents_alarms(context, service) & ALARM_BIT(alarm)) != 0;
-}
 
 static bool is_refusal(const struct error *link_error) {
     return link_error->code == ERROR_DENIED || link_error->code == ERROR_REFUSED;
@@ -154,47 +53,6 @@ static void fill_links(const struct replica_status *status, struct facts *ret) {
     }
 }
 
-static void read_copies(const struct noctuad *node, uint32_t service, uint32_t region,
-                        struct service_readings *readings) {
-    bool has_all = true;
-    bool has_failed = false;
-    for (uint32_t c = 0; c < node->state->spec.services[service].capacity_count; c++) {
-        struct copies_facts found;
-        capacity_watch_find_facts(node->capacity_watch, service, c, region, &found);
-        has_all = has_all && found.known && found.ready >= capacity_wanted(node->state, service, c);
-        has_failed = has_failed || (found.read_ms != 0 && !found.known);
-    }
-    readings->ready_regions |= (uint32_t)has_all << region;
-    readings->unread_regions |= (uint32_t)has_failed << region;
-}
-
-void node_add_readings(const struct noctuad *node, struct policy_input *input) {
-    const struct state *state = node->state;
-    const struct facts facts = {.state = state,
-                                .target = find_target,
-                                .latch = find_latch,
-                                .dns = find_dns,
-                                .readings_context = node};
-    for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        struct service_readings *readings = &input->readings[s];
-        if (!rule_is_needed(state, s)) {
-            continue;
-        }
-        reach_watch_read_dns(node->reach_watch, s, readings);
-        readings->left_regions = dns_find_facts(&facts, s).answers.left_regions;
-        readings->cannot_sign = dns_find_unsigned_zone(&facts, s) != NULL;
-        if (executor_has_read_change(node->executor, s)) {
-            readings->left_regions |= ~(UINT32_C(1) << state->services[s].execution.to);
-        }
-        for (uint32_t r = 0; r < state->spec.region_count; r++) {
-            if (spec_may_serve(&state->spec, s, r)) {
-                readings->refused_regions |= (uint32_t)!dns_can_follow(&facts, s, r) << r;
-                read_copies(node, s, r, readings);
-            }
-        }
-    }
-}
-
 static void gather_facts(struct noctuad *node, const struct state *state, struct facts *ret) {
     struct replica_status status;
     replica_read_status(node->replica, &status);
@@ -202,6 +60,7 @@ static void gather_facts(struct noctuad *node, const struct state *state, struct
     ret->state = state;
     bool leads = leader_input(node->leader, &node->policy);
     ret->policy = leads ? &node->policy : NULL;
+    ret->readings = leads ? node->readings : &readings_none;
     ret->own_report = node->report.sequence == 0 ? NULL : &node->report;
     ret->node = node->config.node;
     ret->version = NOCTUA_VERSION;
@@ -224,9 +83,12 @@ static void gather_facts(struct noctuad *node, const struct state *state, struct
     ret->page_after.not_ready_ms = node->config.alarm.not_ready_ms;
     ret->page_after.pause_forgotten_ms = node->config.alarm.pause_forgotten_ms;
     ret->page_after.primary_elsewhere_ms = node->config.alarm.primary_elsewhere_ms;
-    ret->is_paged = is_paged;
-    ret->paged_context = &node->alarms.incidents;
+    alarms_fill_facts(&node->alarms, ret);
     ret->leases = node->lease_asks.held;
+    for (uint32_t s = 0; leads && s < node->state->spec.service_count; s++) {
+        bool is_leased = leases_wait_ms(&node->leases, node->state, s, ret->now_ms) != 0;
+        ret->leased_services |= (uint64_t)is_leased << s;
+    }
     observer_find_primaries(&node->observer, ret->primaries);
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
         ret->waiting[s] = waiting_steps_read(&node->waiting_steps, ret, s);
@@ -240,21 +102,6 @@ static void gather_facts(struct noctuad *node, const struct state *state, struct
     for (; ret->peer_count < status.peer_count; ret->peer_count++) {
         const struct replica_peer *peer = status.peers[ret->peer_count].config;
         ret->peers[ret->peer_count] = (struct peer_facts){peer->name, peer->host, peer->port};
-    }
-    if (leads) {
-        ret->trouble = find_step_trouble;
-        ret->target = find_target;
-        ret->check_doubt = find_check_doubt;
-        ret->alarm_doubts = find_alarm_doubts;
-        ret->database_warnings = find_database_warnings;
-        ret->copies = find_copies;
-        ret->run_trouble = find_run_trouble;
-        ret->latch = find_latch;
-        ret->dns = find_dns;
-        ret->served = find_served;
-        ret->names = find_names;
-        ret->readings_context = node;
-        ret->backup = find_backup;
     }
 }
 
@@ -282,7 +129,13 @@ void node_disk_facts(void *context, const struct state *on_disk, struct facts *r
     }
 }
 
-/* --- a fresh reading of a latch, for `noctuactl dns prepare` --- */
+/* --- fresh readings that an operator asks for --- */
+
+void node_survey_names(void *context, uint32_t service, name_survey_cb callback,
+                       void *callback_context) {
+    struct noctuad *node = context;
+    name_watch_survey(node->name_watch, service, callback, callback_context);
+}
 
 void node_read_latch(void *context, uint32_t service, struct latch_wish wish,
                      latch_surveyed_cb callback, void *callback_context) {

@@ -27,6 +27,7 @@ noctuad_dependencies = [
   core_dep,
   codec_dep,
   config_dep,
+  readings_dep,
   program_dep,
   poller_dep,
   net_dep,

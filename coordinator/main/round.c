@@ -15,6 +15,7 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "core/pace.h"
+#include "readings/table.h"
 
 #define PUBLISH_EVERY_MS 1000
 /* The HTTP port may show a change only once its log entry is on this node's disk. While the entry
@@ -118,6 +119,7 @@ static void lead(struct noctuad *node) {
 }
 
 void node_lead(struct noctuad *node, bool leads, uint64_t term) {
+    readings_forget(node->readings);
     leader_lead(node->leader, leads, term);
     leases_lead(&node->leases, leads, clock_boottime_ms(node->clock));
     executor_lead(node->executor, leads, term);
@@ -159,8 +161,11 @@ static void act_and_report(struct noctuad *node) {
         return;
     }
     /* 2. Report to the leader: this node's opinions, the state of its runbook programs, and the
-     * results of its pollers. */
+     * results of its pollers. The leader also keeps the doubts about its own probes. */
     node_send_report(node);
+    if (status.leads) {
+        observer_write_doubts(&node->observer, node->readings);
+    }
     /* 3. If a confirm window ends before the next regular report, report again at that moment. */
     uint64_t next_ms = pace_next_report_ms(node->state, &node->report);
     if (next_ms < REPORT_INTERVAL_MS && !uv_is_active((uv_handle_t *)&node->report_timer)) {
@@ -225,9 +230,8 @@ static void publish(uv_timer_t *timer) {
     struct facts facts;
     restart_endpoint_facts(node->publisher.restart, node->began_ms, &facts);
     if (!facts.is_from_disk) {
-        observer_fill_facts(&node->observer, &facts);
+        facts.probes = observer_list_probes(&node->observer, &facts.probe_count);
     }
-    alarms_fill_facts(&node->alarms, &facts);
     if (!publisher_publish(&node->publisher, &facts)) {
         (void)uv_timer_start(timer, publish, PUBLISH_AGAIN_MS, PUBLISH_EVERY_MS);
     }
@@ -285,6 +289,7 @@ void node_on_applied(void *context, uint64_t index, const struct command *comman
     if (node->stopping) {
         return; /* the modules are closing or gone */
     }
+    readings_follow_spec(node->readings, node->state);
     observer_note_rejoining(&node->observer, command, node->report.node_id);
     update_observer(node);
     metrics_count_events(node->publisher.metrics, node->state);
@@ -318,6 +323,7 @@ void node_on_restored(void *context, bool was_damaged) {
     node->observer.spec_index = OBSERVER_NO_SPEC;
     node->messages.notify_spec_index = 0;
     node->programs.checked_spec_index = 0;
+    node->readings->spec_index = 0;
     for (size_t i = 0; i < NODE_POLLER_COUNT && node->pollers[i] != NULL; i++) {
         node->pollers[i]->spec_index = 0;
     }

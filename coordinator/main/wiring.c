@@ -10,10 +10,13 @@
 
 #include "base/log.h"
 #include "base/text.h"
+#include "core/rule.h"
 #include "explain/checks.h"
 #include "explain/databases.h"
 #include "explain/tries.h"
 #include "explain/preview.h"
+#include "readings/policy.h"
+#include "readings/table.h"
 
 /* --- callbacks of the leader's workers --- */
 
@@ -45,8 +48,12 @@ static void add_inspections(void *context, struct policy_input *input) {
         }
     }
     finder_raise_epochs(node->finder, input->fence_epochs);
-    inspector_stray_zones(node->inspector, input->stray_zones);
-    node_add_readings(node, input);
+    readings_fill_policy_input(node->readings, node->state, input);
+    for (uint32_t s = 0; s < node->state->spec.service_count; s++) {
+        if (rule_is_needed(node->state, s) && executor_has_read_change(node->executor, s)) {
+            input->readings[s].left_regions |= ~(UINT32_C(1) << node->state->services[s].execution.to);
+        }
+    }
     input->states_differ = replica_find_difference(node->replica, &input->difference_index);
 }
 
@@ -107,13 +114,6 @@ static bool send_run_message(void *context, const struct run *run, runs_message_
                              void *told_context) {
     struct noctuad *node = context;
     return messages_send_for_run(&node->messages, run, on_told, told_context);
-}
-
-static enum answers_result dns_answers(void *context, uint32_t service) {
-    const struct noctuad *node = context;
-    struct dns_facts dns;
-    dns_watch_find(node->dns_watch, service, &dns);
-    return dns.answers.result;
 }
 
 /* --- callbacks of the operators' server and of the endpoints --- */
@@ -413,7 +413,8 @@ static void start_pollers(struct noctuad *node) {
     struct poller_options options = {.loop = node->loop,
                                      .clock = node->clock,
                                      .proposer = {propose, current_state, node},
-                                     .every_ms = node->config.inspect.every_ms};
+.readings = node->readings,
+.every_ms = node->config.inspect.every_ms};
     const struct url_client urls = {.loop = node->loop,
                                     .clock = node->clock,
                                     .name_server = node->config.inspect.name_server,
@@ -459,6 +460,7 @@ static void start_workers(struct noctuad *node) {
         .clock = node->clock,
         .entropy = node->entropy,
         .proposer = proposer,
+        .readings = node->readings,
         .tick_proposed_ms = tick_proposed_ms,
         .lease_wait_ms = lease_wait_ms,
         .is_writable = is_writable,
@@ -470,11 +472,11 @@ static void start_workers(struct noctuad *node) {
         .loop = node->loop,
         .clock = node->clock,
         .proposer = proposer,
+        .readings = node->readings,
         .boot = node->boot,
         .report = find_node_report,
         .plan_move = plan_for_run,
         .tell = send_run_message,
-        .dns_answers = dns_answers,
         .context = node,
     };
     /* The executor and the runs get wrapped drivers. When a request through such a driver fails,
@@ -620,6 +622,7 @@ static void init_handles(struct noctuad *node) {
 /* Each stage may use what the earlier stages have created. */
 enum error_code node_create_modules(struct noctuad *node, struct error *error) {
     init_handles(node);
+    node->readings = readings_create();
     enum error_code code = start_replica(node, error);
     code = code == ERROR_OK ? start_publisher(node, error) : code;
     code = code == ERROR_OK ? node_create_drivers(node, error) : code;
@@ -664,6 +667,7 @@ static void free_modules(struct noctuad *node) {
     for (size_t i = 0; i < NODE_POLLER_COUNT; i++) {
         poller_destroy(node->pollers[i]);
     }
+    readings_destroy(node->readings);
     observer_finish(&node->observer);
     alarms_finish(&node->alarms);
     free(node->messages.notify);

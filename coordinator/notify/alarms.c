@@ -222,7 +222,10 @@ void alarms_judge(struct alarms *alarms, const struct facts *facts) {
     pager_set_follows(alarms->pager, !facts->leads && (has_quorum(facts) || has_just_begun));
     struct alarm_round round = {alarms, facts, choose_alarms(alarms, facts)};
     incident_memory_inherit(alarms, facts);
-    concerns_of_alarms(facts, round.judged, note_concern, &round);
+    /* Some concerns depend on which alarms are open, and that includes those just inherited. */
+    struct facts inherited = *facts;
+    alarms_fill_facts(alarms, &inherited);
+    concerns_of_alarms(&inherited, round.judged, note_concern, &round);
     incidents_settle(&alarms->incidents, facts->now_ms, is_incident_over, &round);
     check_last_word(alarms, facts->now_ms);
     pager_send(alarms->pager);

@@ -94,7 +94,7 @@ static void add_waits_of(uint32_t told[STEP_MAX + 1], const struct facts *facts,
     const struct execution *execution = &facts->state->services[service].execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        const char *words = facts->trouble(facts->readings_context, event->service, i);
+        const char *words = facts_read_step_trouble(facts, service, i);
         if (words[0] == '\0' || !is_worth_telling(execution, step) ||
             !is_news(&told[i], event->epoch, words)) {
             continue;
@@ -116,7 +116,7 @@ static void add_waits_of(uint32_t told[STEP_MAX + 1], const struct facts *facts,
 /* The causes of waits aren't in the log, so only the leader knows them. */
 static void add_waits(struct operator_watch *watch, const struct facts *facts, json_t *events) {
     const struct state *state = facts->state;
-    for (uint32_t s = 0; facts->trouble != NULL && s < state->spec.service_count; s++) {
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
         const struct execution *execution = &state->services[s].execution;
         struct event event = {.epoch = execution->epoch, .wall_ms = facts->wall_ms};
         (void)TEXT_COPY(event.service, state->services[s].name);

@@ -242,3 +242,9 @@ void probe_check_finish(struct probe_check *check, enum probe_result_code code,
     plan_next(check);
     probe_engine_report(check->engine, check);
 }
+
+struct probe_check_view probe_check_view_of(const struct probe_check *check) {
+    bool is_up = check->debounce.state == PROBE_UP;
+    return (struct probe_check_view){&check->target, &check->debounce,
+        is_up ? check->doubt.last : (struct check_doubt){DOUBT_NOT_PASSING, 0}};
+}

@@ -137,4 +137,6 @@ extern const struct probe_transport probe_http_transport, probe_tcp_transport;
 /* Returns the result of a probe whose connect(2) has failed with this errno (tcp.c). */
 enum probe_result_code probe_connect_result(int error_number);
 
+struct probe_check_view probe_check_view_of(const struct probe_check *check);
+
 #endif

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "cloudwatch_plan.h"
 #include "core/state.h"
+#include "readings/table.h"
 
 struct cloudwatch_checks {
     struct poller poller;
@@ -91,9 +92,14 @@ void cloudwatch_checks_configure(struct cloudwatch_checks *checks, struct probe_
     }
 }
 
-struct source_doubts cloudwatch_checks_doubts(const struct cloudwatch_checks *checks,
-                                              uint32_t service, uint32_t region, uint32_t check) {
-    return cloudwatch_plan_doubts(&checks->plan, service, region, check);
+static void write_doubts(void *context, const struct alarm_check *check, struct source_doubts doubts) {
+    const struct poller *poller = context;
+    struct service_row *row = readings_row(poller->options.readings, poller_state(poller), check->service);
+    row->of_spec.alarm_doubts[check->check][check->region] = doubts;
+}
+
+void cloudwatch_checks_write_doubts(struct cloudwatch_checks *checks) {
+    cloudwatch_plan_each(&checks->plan, write_doubts, &checks->poller);
 }
 
 static void close_client(struct poller *poller) {

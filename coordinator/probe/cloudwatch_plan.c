@@ -349,15 +349,10 @@ void cloudwatch_plan_hear(struct alarm_call *call, const struct cloudwatch_page 
     }
 }
 
-struct source_doubts cloudwatch_plan_doubts(const struct cloudwatch_plan *plan, uint32_t service,
-                                            uint32_t region, uint32_t check) {
+void cloudwatch_plan_each(const struct cloudwatch_plan *plan, void (*visit)(void *context, const struct alarm_check *check, struct source_doubts doubts), void *context) {
     for (const struct planned_alarm *alarm = plan->alarms; alarm != NULL; alarm = alarm->next) {
-        if (alarm->check.service == service && alarm->check.region == region &&
-            alarm->check.check == check) {
-            return alarm->doubts;
-        }
+        visit(context, &alarm->check, alarm->doubts);
     }
-    return (struct source_doubts){0};
 }
 
 void cloudwatch_plan_finish(struct cloudwatch_plan *plan) {

@@ -70,8 +70,8 @@ struct alarm_call *cloudwatch_plan_next(struct cloudwatch_plan *plan, uint32_t n
 void cloudwatch_plan_hear(struct alarm_call *call, const struct cloudwatch_page *page,
                           uint64_t now_ms);
 
-struct source_doubts cloudwatch_plan_doubts(const struct cloudwatch_plan *plan, uint32_t service,
-                                            uint32_t region, uint32_t check);
+/* Visits each check with the doubts about its last answer. */
+void cloudwatch_plan_each(const struct cloudwatch_plan *plan, void (*visit)(void *context, const struct alarm_check *check, struct source_doubts doubts), void *context);
 void cloudwatch_plan_finish(struct cloudwatch_plan *plan);
 
 #endif

@@ -124,7 +124,7 @@ void probe_engine_report(struct probe_engine *engine, struct probe_check *check)
     assert(!engine->in_callback);
     engine->in_callback = true;
     if (engine->options.on_result != NULL) {
-        struct probe_check_view view = {&check->target, &check->debounce};
+        const struct probe_check_view view = probe_check_view_of(check);
         engine->options.on_result(engine->options.context, &view);
     }
     probe_engine_refresh(engine, &engine->groups[check->group]);
@@ -184,18 +184,11 @@ void probe_engine_feed(struct probe_engine *engine, uint32_t service, uint32_t r
     }
 }
 
-struct check_doubt probe_engine_doubt(const struct probe_engine *engine, uint32_t service,
-                                      uint32_t region, const char *check) {
-    const struct probe_check *found = probe_engine_find_check(engine, service, region, check);
-    bool is_up = found != NULL && found->debounce.state == PROBE_UP;
-    return is_up ? found->doubt.last : (struct check_doubt){DOUBT_NOT_PASSING, 0};
-}
-
 void probe_engine_each(const struct probe_engine *engine,
                        void (*visit)(void *context, const struct probe_check_view *check),
                        void *context) {
     for (size_t i = 0; i < engine->check_count; i++) {
-        struct probe_check_view view = {&engine->checks[i]->target, &engine->checks[i]->debounce};
+        const struct probe_check_view view = probe_check_view_of(engine->checks[i]);
         visit(context, &view);
     }
 }

@@ -34,7 +34,7 @@ probe_dep = declare_dependency(
       http_dep,
       mongo_dep,
       aws_dep,
-      explain_dep,
+      readings_dep,
       poller_dep,
       uv_dep,
       curl_dep,
@@ -43,5 +43,5 @@ probe_dep = declare_dependency(
     ],
   ),
   include_directories: include_directories('include'),
-  dependencies: [base_dep, core_dep, net_dep, mongo_dep, explain_dep, poller_dep, uv_dep],
+  dependencies: [base_dep, core_dep, net_dep, mongo_dep, readings_dep, poller_dep, uv_dep],
 )

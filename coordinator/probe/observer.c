@@ -7,6 +7,7 @@
 
 #include "base/allocate.h"
 #include "base/log.h"
+#include "readings/table.h"
 
 /* --- replica sets --- */
 
@@ -72,42 +73,77 @@ void observer_find_primaries(const struct observer *observer,
 
 struct gathering {
     struct observer *observer;
-    struct facts *facts;
+    uint64_t now_ms;
+    uint32_t count;
 };
 
 static void gather_check(void *context, const struct probe_check_view *check) {
     static const enum opinion_value values[] = {OPINION_UNKNOWN, OPINION_UP, OPINION_DOWN};
-    const struct gathering *gathering = context;
-    struct facts *facts = gathering->facts;
+    struct gathering *gathering = context;
     const struct probe_debounce *debounce = check->debounce;
     const struct probe_result *last = &debounce->last;
     uint64_t since_ms = debounce->failing_since_ms;
-    if (facts->probe_count == gathering->observer->probe_facts_room) {
+    if (gathering->count == gathering->observer->probe_facts_room) {
         return;
     }
-    gathering->observer->probe_facts[facts->probe_count++] = (struct probe_facts){
+    gathering->observer->probe_facts[gathering->count++] = (struct probe_facts){
         .service = check->target->service,
         .region = check->target->region,
         .check = check->target->check,
         .state = values[debounce->state],
         .code = debounce->has_result ? probe_result_text(last->code) : "",
         .http_status = debounce->has_result ? last->http_status : 0,
-        .failing_ms = since_ms != 0 && since_ms < facts->now_ms ? facts->now_ms - since_ms : 0,
+        .failing_ms = since_ms != 0 && since_ms < gathering->now_ms ? gathering->now_ms - since_ms : 0,
         .errors_percent = probe_share_percent(&debounce->share),
         .errors_day_percent = probe_share_day_percent(&debounce->share),
     };
 }
 
-void observer_fill_facts(struct observer *observer, struct facts *facts) {
+const struct probe_facts *observer_list_probes(struct observer *observer, uint32_t *ret_count) {
     uint32_t check_count = probe_engine_check_count(observer->engine);
     if (check_count > observer->probe_facts_room) {
         free(observer->probe_facts);
         observer->probe_facts = allocate_zeroed(check_count * sizeof(struct probe_facts));
         observer->probe_facts_room = check_count;
     }
-    facts->probes = observer->probe_facts;
-    facts->probe_count = 0;
-    probe_engine_each(observer->engine, gather_check, &(struct gathering){observer, facts});
+    struct gathering gathering = {observer, clock_boottime_ms(observer->clock), 0};
+    probe_engine_each(observer->engine, gather_check, &gathering);
+    *ret_count = gathering.count;
+    return observer->probe_facts;
+}
+
+/* --- doubts --- */
+
+struct doubting {
+    const struct state *state;
+    struct readings *readings;
+};
+
+static void write_doubt(void *context, const struct probe_check_view *check) {
+    const struct doubting *doubting = context;
+    const struct probe_target *target = check->target;
+    uint32_t index =
+        spec_find_check(&doubting->state->spec.services[target->service], target->check);
+    if (index != NONE_INDEX) {
+        readings_row(doubting->readings, doubting->state, target->service)
+            ->of_spec.check_doubts[index][target->region] = check->doubt;
+    }
+}
+
+void observer_write_doubts(const struct observer *observer, struct readings *readings) {
+    const struct state *state = observer->state;
+    if (!observer_has_current_spec(observer)) {
+        return;
+    }
+    /* Which checks are probed in a region changes with each move. */
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        struct readings_of_spec *row = &readings_row(readings, state, s)->of_spec;
+        size_t count = state->spec.services[s].check_count;
+        memset(row->check_doubts, 0, count * sizeof row->check_doubts[0]);
+        memset(row->alarm_doubts, 0, count * sizeof row->alarm_doubts[0]);
+    }
+    probe_engine_each(observer->engine, write_doubt, &(struct doubting){state, readings});
+    cloudwatch_checks_write_doubts(observer->cloudwatch);
 }
 
 void observer_finish(struct observer *observer) {

@@ -16,7 +16,7 @@ static void print_time(const char *label, uint64_t wall_ms, uint64_t now_ms) {
     char time[CLOCK_TEXT_SIZE], age[DURATION_TEXT_SIZE];
     bool is_past = wall_ms <= now_ms;
     (void)printf("  %-12s %s, %s %s\n", label, clock_format_utc(wall_ms, time),
-                 document_whole_duration(is_past ? now_ms - wall_ms : wall_ms - now_ms, age),
+                 duration_format_whole(is_past ? now_ms - wall_ms : wall_ms - now_ms, age),
                  is_past ? "ago" : "ahead of this machine's clock");
 }
 

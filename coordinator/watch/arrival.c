@@ -5,8 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
+#include "base/duration.h"
 #include "base/text.h"
-#include "explain/words.h"
 
 /* A name server that needs longer for a change is reported. The manual advises an SOA refresh of
  * 5 s for an own zone, and AWS says that Route 53 usually needs at most a minute. */
@@ -102,7 +103,7 @@ static struct arrival_result judge_change(const struct arrival *arrival) {
             bool lacks = took_ms == UINT64_MAX;
             (void)snprintf(result.fault, sizeof result.fault, "%s %s %s: %s", name,
                            lacks ? "still lacked a change after" : "showed a change only after",
-                           document_duration(lacks ? spent_ms(arrival) : took_ms, time), remedy);
+                           duration_format(lacks ? spent_ms(arrival) : took_ms, time), remedy);
         }
         result.took_ms = took_ms > result.took_ms ? took_ms : result.took_ms;
     }
@@ -141,7 +142,7 @@ static void report_worst(const struct arrival *arrival, const struct arrival_res
         (void)TEXT_APPEND(finding->words, "a change reached %s within %s",
                           arrival->servers.count == 0 ? "`inspect.name_server`"
                                                       : "every name server",
-                          document_duration((finding->took_ms + 999) / 1000 * 1000, time));
+                          duration_format((finding->took_ms + 999) / 1000 * 1000, time));
         /* One server's time says nothing about an own zone's other servers. */
         finding->took_ms = arrival->servers.count == 0 && is_own(arrival) ? 0 : finding->took_ms;
     }

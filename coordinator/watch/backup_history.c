@@ -13,10 +13,10 @@
 #include <string.h>
 
 #include "base/allocate.h"
+#include "base/number.h"
 #include "base/text.h"
 #include "core/schedule.h"
-#include "explain/backups.h"
-#include "explain/words.h"
+#include "readings/backup_times.h"
 
 #define SAMPLE_MAX (S3_CLASS_COUNT * S3_NEWEST_MAX)
 /* How many of the larger S3 objects from before a sudden drop in size are examined, at most. The

@@ -5,7 +5,7 @@
 #define WATCH_BACKUP_HISTORY_H
 
 #include "aws/s3_listing.h"
-#include "explain/facts.h"
+#include "readings/findings.h"
 
 /* Returns the value to which the caller must set s3_listing.slot_ms before it lists this backup's
  * objects. */

@@ -10,23 +10,23 @@
 #include "base/text.h"
 #include "aws/s3.h"
 #include "backup_history.h"
-#include "explain/backups.h"
 #include "config/schedule_text.h"
+#include "readings/backup_times.h"
+#include "row.h"
 
 #define LISTINGS_A_PERIOD 30
 #define LIST_EVERY_MAX_MS (UINT64_C(5) * 60 * 1000)
 #define LISTING_MAX 8 /* the most listings that may be under way at once */
 
 /* One location in S3. Backups of the spec that name the same location, and expect the same of it,
- * share this structure. */
+ * share this structure, which outlasts a new spec. */
 struct location {
     /* NULL if the location was dropped during a listing; on_listed then frees the location. */
     struct backup_watch *watch;
     struct location *next;
     uint64_t next_ms; /* when the next listing is due, in CLOCK_BOOTTIME */
     struct spec_backup backup;
-    struct backup_facts facts;
-    char key[S3_KEY_SIZE], trouble[REASON_SIZE];
+    struct backup_reading reading;
     bool is_being_listed; /* a listing is under way */
     bool is_wanted;       /* this round has found the location in the spec */
 };
@@ -47,26 +47,54 @@ static bool expect_the_same(const struct spec_backup *a, const struct spec_backu
                       schedule_format(&b->schedule, b_times));
 }
 
+static bool is_location_of(const struct location *location, const struct spec_backup *backup) {
+    const struct spec_backup *known = &location->backup;
+    return text_equal(known->bucket, backup->bucket) && text_equal(known->prefix, backup->prefix) &&
+           text_equal(known->suffix, backup->suffix) && text_equal(known->region, backup->region) &&
+           text_equal(known->role, backup->role) &&
+           text_equal(known->external_id, backup->external_id) && expect_the_same(known, backup);
+}
+
 static struct location *find_location(const struct backup_watch *watch,
                                       const struct spec_backup *backup) {
-    for (struct location *location = watch->locations; location != NULL;
-         location = location->next) {
-        const struct spec_backup *known = &location->backup;
-        if (text_equal(known->bucket, backup->bucket) &&
-            text_equal(known->prefix, backup->prefix) &&
-            text_equal(known->suffix, backup->suffix) &&
-            text_equal(known->region, backup->region) && text_equal(known->role, backup->role) &&
-            text_equal(known->external_id, backup->external_id) && expect_the_same(known, backup)) {
-            return location;
-        }
+    struct location *location = watch->locations;
+    while (location != NULL && !is_location_of(location, backup)) {
+        location = location->next;
     }
-    return NULL;
+    return location;
 }
 
 static void note_trouble(struct location *location, const struct error *error) {
-    (void)snprintf(location->trouble, sizeof location->trouble, "%.*s", REASON_SIZE - 1,
+    (void)snprintf(location->reading.trouble, sizeof location->reading.trouble, "%.*s", REASON_SIZE - 1,
                    error->message);
-    (void)text_make_line(text_clean(location->trouble));
+    (void)text_make_line(text_clean(location->reading.trouble));
+}
+
+static_assert(BACKUP_KEY_SIZE == S3_KEY_SIZE);
+
+/* Copies the location's listing into the table, for each backup that names the location. */
+static void write_reading(const struct backup_watch *watch, const struct location *location) {
+    const struct state *state = poller_state(&watch->poller);
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        const struct spec_service *service = &state->spec.services[s];
+        for (uint32_t i = 0; i < service->backup_count; i++) {
+            if (is_location_of(location, &service->backups[i])) {
+                *service_row_backup(poller_row(&watch->poller, s), i) = location->reading;
+            }
+        }
+    }
+}
+
+/* A new spec empties the table's listings, but most locations stay. */
+static void follow_spec(struct poller *poller) {
+    const struct backup_watch *watch = (struct backup_watch *)poller;
+    if (poller_has_current_spec(poller)) {
+        return;
+    }
+    poller->spec_index = poller_state(poller)->spec_index;
+    for (const struct location *at = watch->locations; at != NULL; at = at->next) {
+        write_reading(watch, at);
+    }
 }
 
 /* Stores the result of a listing. After a failure the last complete listing is kept, so that a
@@ -85,13 +113,15 @@ static void on_listed(void *context, const struct error *error, const struct s3_
     location->next_ms = now_ms + (pause_ms < LIST_EVERY_MAX_MS ? pause_ms : LIST_EVERY_MAX_MS);
     if (error != NULL) {
         note_trouble(location, error);
-        return;
+    } else {
+        struct backup_reading *reading = &location->reading;
+        wall_ms = wall_ms != 0 ? wall_ms : clock_wall_ms(location->watch->poller.options.clock);
+        backup_history_read(&location->backup, listing, wall_ms, &reading->facts);
+        reading->facts.read_ms = now_ms;
+        (void)TEXT_COPY(reading->key, listing->key);
+        reading->trouble[0] = '\0';
     }
-    wall_ms = wall_ms != 0 ? wall_ms : clock_wall_ms(location->watch->poller.options.clock);
-    backup_history_read(&location->backup, listing, wall_ms, &location->facts);
-    location->facts.read_ms = now_ms;
-    (void)TEXT_COPY(location->key, listing->key);
-    location->trouble[0] = '\0';
+    write_reading(location->watch, location);
 }
 
 static void mark_as_wanted(struct backup_watch *watch, const struct spec_backup *backup) {
@@ -114,6 +144,10 @@ static void drop_unwanted(struct backup_watch *watch) {
             location->is_wanted = false;
             link = &location->next;
             continue;
+        }
+        if (!watch->poller.is_closing) {
+            location->reading = (struct backup_reading){0};
+            write_reading(watch, location);
         }
         *link = location->next;
         location->watch = NULL;
@@ -162,17 +196,6 @@ static void list_due_locations(struct poller *poller) {
     }
 }
 
-void backup_watch_find(const struct backup_watch *watch, uint32_t service, uint32_t backup,
-                       struct backup_facts *ret) {
-    const struct spec *spec = &poller_state(&watch->poller)->spec;
-    assert(service < SERVICE_MAX);
-    const struct location *location =
-        find_location(watch, &spec->services[service].backups[backup]);
-    *ret = location == NULL ? (struct backup_facts){0} : location->facts;
-    ret->key = location == NULL ? "" : location->key;
-    ret->trouble = location == NULL ? "" : location->trouble;
-}
-
 /* Between two rounds no location is marked as wanted, so this drops all locations. */
 static void forget_listings(struct poller *poller) {
     drop_unwanted((struct backup_watch *)poller);
@@ -189,7 +212,7 @@ static void close_client(struct poller *poller) {
 struct backup_watch *backup_watch_create(const struct poller_options *options,
                                          struct aws_session *aws) {
     static const struct poller_ops ops = {
-        .poll = list_due_locations, .reset = forget_listings, .close = close_client};
+        .poll = list_due_locations, .reset = forget_listings, .on_applied = follow_spec, .close = close_client};
     struct backup_watch *watch = poller_create(sizeof *watch, &ops, options);
     watch->aws = aws;
     return watch;

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "driver/target_of.h"
+#include "row.h"
 
 /* The pause between two readings. It keeps this poller from crowding out the other clients of a
  * region's API. */
@@ -32,27 +33,6 @@ struct busiest {
     uint64_t since_ms;
 };
 
-/* The last reading of one capacity (a scalable object, such as a Deployment) in one region. */
-struct capacity_reading {
-    uint64_t read_ms; /* CLOCK_BOOTTIME; 0 if nothing was read yet */
-    /* The service's epoch at the time when the read of `copies` began. It is 0 if a move was still
-     * scaling this capacity up at that time. */
-    uint64_t epoch;
-    struct driver_copies copies;
-    /* True if the last reading failed. `copies` and `epoch` then still have their values from the
-     * last successful reading. */
-    bool failed;
-
-    /* The warnings from the dry run of scaling up (capacity_seen.caution), or NULL. They name what
-     * a person should check, although scaling up may still work. The watch owns the text. */
-    char *caution;
-
-    const struct vcpu_reading *quota; /* the AWS quota that limits the copies, or NULL */
-
-    /* Why the reading failed, or what would prevent scaling up; "" if there is no problem. */
-    char words[REASON_SIZE];
-};
-
 struct capacity_watch {
     struct poller poller;
     struct vcpu_watch *quotas; /* may be NULL */
@@ -66,7 +46,7 @@ struct capacity_watch {
      * changes, the replicas are counted again soon. */
     uint64_t changes;
 
-    /* The value to store in capacity_reading.epoch when the read under way is answered. It is the
+    /* The value to store in copies_facts.epoch when the read under way is answered. It is the
      * service's epoch at the start of that read, or 0 if a move was still scaling the capacity up
      * at that time. */
     uint64_t asked_epoch;
@@ -74,7 +54,6 @@ struct capacity_watch {
     uint32_t service, capacity, region; /* indexes of the capacity that is being read */
     struct driver_target target;
     struct busiest busiest[SERVICE_MAX][CAPACITY_MAX];
-    struct capacity_reading found[SERVICE_MAX][CAPACITY_MAX][REGION_MAX];
 };
 
 /* Ignores the result of a proposed PEAK entry, which records the most replicas that the active
@@ -140,6 +119,37 @@ static void note_ready_count(struct capacity_watch *watch, const struct driver_c
     }
 }
 
+static void write_reading(struct capacity_watch *watch, const struct error *error,
+                          const struct capacity_seen *seen) {
+    struct copies_reading *found = service_row_copies(poller_row(&watch->poller, watch->service),
+                                                      watch->capacity, watch->region);
+    uint64_t now_ms = poller_now_ms(&watch->poller);
+    free(found->caution);
+    found->caution = NULL;
+    if (error != NULL) {
+        found->facts.read_ms = now_ms;
+        found->facts.known = false;
+        (void)TEXT_COPY(found->words, error->message);
+        return;
+    }
+    const struct driver_copies *read = &seen->copies;
+    bool is_scaled = read->floor != NONE_INDEX && read->asked >= read->floor;
+    found->facts = (struct copies_facts){.read_ms = now_ms,
+                                         .epoch = watch->asked_epoch,
+                                         .known = true,
+                                         .lacks_ready = read->lacks_ready,
+                                         .are_workers = read->are_workers,
+                                         .restart = read->restart,
+                                         .asked = read->asked,
+                                         .ready = read->ready,
+                                         .least = is_scaled ? read->floor : read->asked,
+                                         .scales_to = is_scaled ? read->ceiling : 0};
+    (void)TEXT_COPY(found->words, seen->warning[0] != '\0' ? seen->warning : read->obstacle);
+    (void)TEXT_COPY(found->manager, read->manager);
+    found->caution = seen->caution[0] == '\0' ? NULL : allocate_text(seen->caution);
+    found->quota = watch->quotas == NULL ? NULL : vcpu_watch_want(watch->quotas, &seen->pool);
+}
+
 static void on_copies_read(void *context, const struct error *error,
                            const struct capacity_seen *seen) {
     struct capacity_watch *watch = context;
@@ -147,21 +157,8 @@ static void on_copies_read(void *context, const struct error *error,
         return;
     }
     if (poller_answer_counts(&watch->poller)) {
-        struct capacity_reading *found =
-            &watch->found[watch->service][watch->capacity][watch->region];
-        found->read_ms = poller_now_ms(&watch->poller);
-        found->failed = error != NULL;
-        (void)TEXT_COPY(found->words, error != NULL              ? error->message
-                                      : seen->warning[0] != '\0' ? seen->warning
-                                                                 : seen->copies.obstacle);
-        free(found->caution);
-        found->caution =
-            error != NULL || seen->caution[0] == '\0' ? NULL : allocate_text(seen->caution);
+        write_reading(watch, error, seen);
         if (error == NULL) {
-            found->copies = seen->copies;
-            found->epoch = watch->asked_epoch;
-            found->quota =
-                watch->quotas == NULL ? NULL : vcpu_watch_want(watch->quotas, &seen->pool);
             note_ready_count(watch, &seen->copies);
         }
         watch->region++;
@@ -210,21 +207,8 @@ static void read_copies(struct capacity_watch *watch) {
                   eid, on_copies_read, watch);
 }
 
-/* Clears only those elements of watch->found that hold a reading. The array has room for the
- * largest spec, and is mostly unused. Writing to all of it would make every leader use 14 MB more
- * memory. */
-static void forget_readings(struct poller *poller) {
+static void begin_anew(struct poller *poller) {
     struct capacity_watch *watch = (struct capacity_watch *)poller;
-    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
-        for (uint32_t c = 0; c < CAPACITY_MAX; c++) {
-            for (uint32_t r = 0; r < REGION_MAX; r++) {
-                if (watch->found[s][c][r].read_ms != 0) {
-                    free(watch->found[s][c][r].caution);
-                    memset(&watch->found[s][c][r], 0, sizeof watch->found[s][c][r]);
-                }
-            }
-        }
-    }
     memset(watch->busiest, 0, sizeof watch->busiest);
     watch->service = watch->capacity = watch->region = 0;
 }
@@ -280,42 +264,11 @@ static void hurry_if_changed(struct poller *poller) {
     }
 }
 
-void capacity_watch_find_facts(const struct capacity_watch *watch, uint32_t service,
-                               uint32_t capacity, uint32_t region, struct copies_facts *ret) {
-    assert(service < SERVICE_MAX && capacity < CAPACITY_MAX && region < REGION_MAX);
-    const struct capacity_reading *found = &watch->found[service][capacity][region];
-    if (!watch->poller.leads || !poller_has_current_spec(&watch->poller) || found->read_ms == 0) {
-        *ret = (struct copies_facts){.words = "not read yet"};
-        return;
-    }
-    const struct driver_copies *read = &found->copies;
-    bool is_scaled = read->floor != NONE_INDEX && read->asked >= read->floor;
-    *ret = (struct copies_facts){.known = !found->failed,
-                                 .lacks_ready = read->lacks_ready,
-                                 .are_workers = read->are_workers,
-                                 .are_unheld_workers = read->are_workers,
-                                 .least = is_scaled ? read->floor : read->asked,
-                                 .restart = read->restart,
-                                 .asked = read->asked,
-                                 .ready = read->ready,
-                                 .scales_to = is_scaled ? read->ceiling : 0,
-                                 .read_ms = found->read_ms,
-                                 .epoch = found->epoch,
-                                 .words = found->words,
-                                 .caution = found->caution,
-                                 .manager = read->manager[0] == '\0' ? NULL : read->manager};
-    if (found->quota != NULL && found->quota->vcpus != VCPU_UNKNOWN) {
-        ret->vcpu_quota_name = found->quota->name;
-        ret->vcpu_quota = found->quota->vcpus;
-    }
-}
-
 struct capacity_watch *capacity_watch_create(const struct poller_options *options,
                                              struct vcpu_watch *quotas) {
     static const struct poller_ops ops = {.poll = read_next_capacity,
-                                          .reset = forget_readings,
-                                          .on_applied = hurry_if_changed,
-                                          .finish = forget_readings};
+                                          .reset = begin_anew,
+                                          .on_applied = hurry_if_changed};
     struct capacity_watch *watch = poller_create(sizeof *watch, &ops, options);
     watch->quotas = quotas;
     watch->pause_ms = options->every_ms;

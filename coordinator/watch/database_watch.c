@@ -12,6 +12,7 @@
 #include "driver/secret_variables.h"
 #include "poller/reach_record.h"
 #include "program/query.h"
+#include "row.h"
 
 #define TICK_MS 100
 /* Starting a program stops the loop: for about a millisecond, and on a busy machine until the new
@@ -73,6 +74,14 @@ static void keep_warnings(struct examination *examination,
     }
 }
 
+/* The watch keeps the warnings too, because they outlast a new spec or leader, unlike the table's. */
+static void write_warnings(const struct database_watch *watch, const struct watched *watched,
+                           uint32_t region) {
+    service_row_set_database_warnings(poller_row(&watch->poller, watched->service),
+                                      watched->database, region,
+                                      watched->examinations[region].warnings);
+}
+
 static void end_reading(struct database_watch *watch, struct watched *watched, uint32_t region,
                         const char *output, struct error *error) {
     const struct state *state = poller_state(&watch->poller);
@@ -89,6 +98,7 @@ static void end_reading(struct database_watch *watch, struct watched *watched, u
                        error->message);
     } else if (reader->examines) {
         keep_warnings(&watched->examinations[region], &warnings);
+        write_warnings(watch, watched, region);
     }
     enum database_role last_role = watched->history.regions[region].answer.role;
     if (!reader->examines && database_answers(answer.role) && database_answers(last_role) &&
@@ -270,7 +280,7 @@ static void destroy_watched(struct watched **all, uint32_t count) {
     }
 }
 
-/* The poller also calls this after a change of leader, which changes nothing here. */
+/* The poller also calls this after a change of leader, which only empties the table of readings. */
 static void follow_spec(struct poller *poller) {
     struct database_watch *watch = (struct database_watch *)poller;
     const struct state *state = poller_state(poller);
@@ -286,12 +296,13 @@ static void follow_spec(struct poller *poller) {
                 database_history_init(&watched->history, state_active_or_home(state, s),
                                       poller_now_ms(poller));
             }
-            for (uint32_t r = 0; r < REGION_MAX; r++) {
-                watched->examinations[r].due_ms = 0; /* `confirm` may have changed */
-            }
             watched->id = id;
             watched->service = s;
             watched->database = d;
+            for (uint32_t r = 0; r < REGION_MAX; r++) {
+                watched->examinations[r].due_ms = 0; /* `confirm` may have changed */
+                write_warnings(watch, watched, r);
+            }
             watch->watched[watch->count++] = watched;
         }
     }
@@ -319,18 +330,6 @@ struct database_watch *database_watch_create(const struct poller_options *option
     watch->config = config;
     watch->on_news = on_news;
     return watch;
-}
-
-const struct database_warnings *database_watch_warnings(const struct database_watch *watch,
-                                                        uint32_t service, uint32_t database,
-                                                        uint32_t region) {
-    uint64_t id = identify_database(&poller_state(&watch->poller)->spec, service, database);
-    for (uint32_t i = 0; i < watch->count; i++) {
-        if (watch->watched[i]->id == id) {
-            return watch->watched[i]->examinations[region].warnings;
-        }
-    }
-    return NULL;
 }
 
 void database_watch_add_to_report(struct database_watch *watch, struct report *report) {

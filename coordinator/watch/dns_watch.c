@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "driver/target_of.h"
 #include "driver/zone.h"
+#include "row.h"
 
 /* The most services whose DNS records are queried at once. Each needs one socket for each
  * of its zone's name servers. */
@@ -41,31 +42,18 @@
  * a request may be sent up to this much ahead of that schedule. */
 #define CHECK_BURST_MS 2000
 
-/* The parts of a service's state that decide which region the name servers should answer with. If
- * they change while a DNS query is under way, the query's answer is ignored. */
-struct moment {
-    uint64_t epoch;
-    uint32_t active;
-    bool is_moving;
-};
-
-/* What the watch has found out about one service's DNS, and the service's DNS query that is under
- * way. */
+/* One service's DNS query that is under way, and when the next ones are due. The findings are in the
+ * table of readings. */
 struct watched {
     struct dns_watch *watch;
     struct zone_answer_query *asking;
-    struct moment moment;
 
-    /* `answers` is the last complete result. `gathered` collects the next one, record by record. */
-    struct dns_answers answers, gathered;
-
-    /* The longest TTL in the last complete answers, and in those that are being gathered. */
-    uint32_t ttl_s, gathered_ttl_s;
+    struct dns_answers gathered; /* the next result, which is collected record by record */
+    uint32_t gathered_ttl_s;     /* the longest TTL in those answers */
     bool lacks_ttl;       /* one of the gathered answers doesn't tell its TTL */
-    uint64_t ttl_seen_ms; /* when the name servers last gave `ttl_s` */
+    uint64_t ttl_seen_ms; /* when the name servers last gave the reading's TTL */
 
-    struct set_checks checks;
-    uint64_t moment_ms; /* when `moment` last changed */
+    uint64_t moment_ms; /* when the reading's moment last changed */
     uint64_t began_ms;  /* when the last queries began */
     uint64_t answers_due_ms, checks_due_ms;
     /* `service` is the service's index in the spec. `record` is the index of the service's DNS
@@ -111,30 +99,16 @@ static struct driver *driver_of(const struct dns_watch *watch, const struct spec
     return watch->poller.options.drivers[spec_zone_kind(zone)];
 }
 
+/* watched->service must be an index in the applied spec. */
+static struct dns_reading *reading_of(const struct watched *watched) {
+    return &poller_row(&watched->watch->poller, watched->service)->dns;
+}
+
 /* --- what the name servers answer --- */
 
-static struct moment moment_of(const struct service *service) {
-    return (struct moment){service->epoch, service->active,
-                           execution_is_moving(&service->execution)};
-}
-
 static bool moment_is_current(const struct watched *watched) {
-    struct moment now =
-        moment_of(&poller_state(&watched->watch->poller)->services[watched->service]);
-    return now.epoch == watched->moment.epoch && now.active == watched->moment.active &&
-           now.is_moving == watched->moment.is_moving;
-}
-
-static bool needs_queries(const struct dns_watch *watch, uint32_t service) {
-    const struct state *state = poller_state(&watch->poller);
-    const struct spec_service *spec = &state->spec.services[service];
-    bool any = false;
-    for (uint32_t i = 0; i < spec->record_count; i++) {
-        const struct spec_record *record = &spec->records[i];
-        any = any || (spec_record_directs_users(record) &&
-                      zone_queries_name_servers(driver_of(watch, &spec->zones[record->zone])));
-    }
-    return any && service_is_managed(&state->services[service]);
+    const struct state *state = poller_state(&watched->watch->poller);
+    return dns_moment_is_current(&reading_of(watched)->moment, &state->services[watched->service]);
 }
 
 /* Merges the result for one DNS record into the result for its service. The service's result is the
@@ -159,10 +133,11 @@ static void gather_answers(struct watched *watched, const struct dns_answers *an
 
 /* A shorter TTL counts only when resolvers have dropped the answers with the longer one. */
 static void keep_ttl(struct watched *watched, uint64_t now_ms) {
+    struct dns_reading *kept = reading_of(watched);
     uint32_t ttl_s = watched->gathered_ttl_s;
-    bool has_expired = now_ms - watched->ttl_seen_ms >= UINT64_C(1000) * watched->ttl_s;
-    if (!watched->lacks_ttl && (ttl_s >= watched->ttl_s || has_expired)) {
-        watched->ttl_s = ttl_s;
+    bool has_expired = now_ms - watched->ttl_seen_ms >= UINT64_C(1000) * kept->ttl_s;
+    if (!watched->lacks_ttl && (ttl_s >= kept->ttl_s || has_expired)) {
+        kept->ttl_s = ttl_s;
         watched->ttl_seen_ms = now_ms;
     }
 }
@@ -170,23 +145,24 @@ static void keep_ttl(struct watched *watched, uint64_t now_ms) {
 /* Called when all of the service's DNS records have been queried. Stores their combined result, and
  * schedules the next queries. */
 static void keep_answers(struct watched *watched) {
+    struct dns_reading *kept = reading_of(watched);
     uint64_t now = poller_now_ms(&watched->watch->poller);
     uint64_t every_ms = watched->watch->poller.options.every_ms;
     bool is_in_doubt = watched->gathered.result == ANSWERS_UNVERIFIED ||
                        (watched->gathered.result != ANSWERS_ELSEWHERE &&
-                        (watched->gathered.silent_servers & watched->answers.wrong_servers) != 0);
-    bool stays_wrong = watched->answers.result == ANSWERS_ELSEWHERE && is_in_doubt &&
-                       now - watched->answers.asked_ms < WRONG_KEPT_MS;
+                        (watched->gathered.silent_servers & kept->answers.wrong_servers) != 0);
+    bool stays_wrong = kept->answers.result == ANSWERS_ELSEWHERE && is_in_doubt &&
+                       now - kept->answers.asked_ms < WRONG_KEPT_MS;
     if (watched->gathered.result == ANSWERS_ELSEWHERE && watched->gathered.may_lag &&
-        !watched->moment.is_moving && now - watched->moment_ms < SECONDARY_LAG_MS) {
+        !kept->moment.is_moving && now - watched->moment_ms < SECONDARY_LAG_MS) {
         watched->gathered = (struct dns_answers){.result = ANSWERS_NOT_YET};
     }
     keep_ttl(watched, now);
     if (!stays_wrong) {
-        watched->answers = watched->gathered;
-        watched->answers.asked_ms = now;
+        kept->answers = watched->gathered;
+        kept->answers.asked_ms = now;
     }
-    enum answers_result result = watched->answers.result;
+    enum answers_result result = kept->answers.result;
     bool hurries = result == ANSWERS_ELSEWHERE && every_ms > WRONG_AGAIN_MS;
     watched->answers_due_ms = now + (result == ANSWERS_NOT_YET ? 0
                                      : hurries                 ? WRONG_AGAIN_MS
@@ -212,7 +188,7 @@ static void ask_next_record(struct watched *watched) {
             watch->asking_count++;
             watched->asking =
                 zone_query_record(driver, &state->spec, watched->service, watched->record++,
-                                  watched->moment.active, on_answered, watched);
+                                  reading_of(watched)->moment.active, on_answered, watched);
             return;
         }
         gather_answers(watched, &why);
@@ -250,11 +226,12 @@ static bool ask_if_due(struct watched *watched) {
     struct dns_watch *watch = watched->watch;
     const struct state *state = poller_state(&watch->poller);
     const struct service *service = &state->services[watched->service];
+    struct dns_reading *kept = reading_of(watched);
     if (!moment_is_current(watched)) {
         stop_asking(watched);
-        watched->moment = moment_of(service);
+        kept->moment = dns_moment_of(service);
         watched->moment_ms = poller_now_ms(&watch->poller);
-        watched->answers = (struct dns_answers){.result = ANSWERS_NOT_YET};
+        kept->answers = (struct dns_answers){.result = ANSWERS_NOT_YET};
         watched->answers_due_ms = 0;
     }
     bool by_latch = spec_has_latch(&state->spec.services[watched->service]) &&
@@ -265,7 +242,7 @@ static bool ask_if_due(struct watched *watched) {
                             !service->execution.has_untouched_zones;
     bool is_due = outage_awaits_users(&service->outage) || may_have_arrived
                       ? now >= watched->began_ms + OUTAGE_AGAIN_MS
-                      : now >= watched->answers_due_ms && (!watched->moment.is_moving || by_latch);
+                      : now >= watched->answers_due_ms && (!kept->moment.is_moving || by_latch);
     if (watched->asking != NULL || !is_due) {
         return true;
     }
@@ -386,7 +363,7 @@ static void continue_check_round(struct dns_watch *watch) {
         return;
     }
     round->gathered.read_ms = poller_now_ms(&watch->poller);
-    round->watched->checks = round->gathered;
+    reading_of(round->watched)->checks = round->gathered;
     end_check_round(watch);
 }
 
@@ -429,6 +406,7 @@ static void forget_findings(struct poller *poller) {
         if (s != NONE_INDEX && is_about(watched, &poller_state(poller)->spec.services[s])) {
             watched->answers_due_ms = watched->checks_due_ms = 0;
             watched->service = s;
+            reading_of(watched)->spec_index = poller_state(poller)->spec_index;
             kept[s] = watched;
         } else if (watched != NULL) {
             stop_asking(watched);
@@ -445,22 +423,24 @@ static struct watched *watch_service(struct dns_watch *watch, uint32_t service) 
             allocate_zeroed(sizeof *watched + spec->record_count * sizeof *spec->records);
         watched->watch = watch;
         watched->service = service;
-        watched->answers.result = ANSWERS_NOT_YET;
         watched->record_count = spec->record_count;
         (void)TEXT_COPY(watched->name, spec->name);
         memcpy(watched->zones, spec->zones, sizeof spec->zones);
         memcpy(watched->records, spec->records, spec->record_count * sizeof *spec->records);
         watch->services[service] = watched;
+        *reading_of(watched) = (struct dns_reading){.spec_index = watch->poller.spec_index,
+ .answers.result = ANSWERS_NOT_YET};
     }
     return watch->services[service];
 }
 
 static void ask_due_services(struct dns_watch *watch) {
-    uint32_t count = poller_state(&watch->poller)->spec.service_count;
+    const struct state *state = poller_state(&watch->poller);
+    uint32_t count = state->spec.service_count;
     uint32_t first_waiting = NONE_INDEX;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t s = (watch->first_service + i) % count;
-        bool waits = needs_queries(watch, s) && !ask_if_due(watch_service(watch, s));
+        bool waits = readings_ask_name_servers(watch->poller.options.readings, state, s) && !ask_if_due(watch_service(watch, s));
         first_waiting = waits && first_waiting == NONE_INDEX ? s : first_waiting;
     }
     watch->first_service = first_waiting == NONE_INDEX ? 0 : first_waiting;
@@ -489,22 +469,10 @@ struct dns_watch *dns_watch_create(const struct poller_options *options) {
                                           .reset = forget_findings,
                                           .on_applied = poller_follow_spec,
                                           .close = forget_findings};
+    for (unsigned kind = 0; kind < TARGET_KIND_COUNT; kind++) {
+        struct driver *driver = options->drivers[kind];
+        options->readings->asks_name_servers[kind] =
+            driver != NULL && driver->ops->zone != NULL && zone_queries_name_servers(driver);
+    }
     return poller_create(sizeof(struct dns_watch), &ops, options);
-}
-
-void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_facts *ret) {
-    assert(service < SERVICE_MAX);
-    static const struct set_checks not_read;
-    const struct watched *watched =
-        poller_has_current_spec(&watch->poller) ? watch->services[service] : NULL;
-    *ret = (struct dns_facts){.answers.result = ANSWERS_OFF};
-    if (has_record_sets(&poller_state(&watch->poller)->spec.services[service], NONE_INDEX)) {
-        ret->checks = watched == NULL ? &not_read : &watched->checks;
-    }
-    if (needs_queries(watch, service)) {
-        ret->ttl_s = watched == NULL ? 0 : watched->ttl_s;
-        ret->answers = watched != NULL && moment_is_current(watched)
-                           ? watched->answers
-                           : (struct dns_answers){.result = ANSWERS_NOT_YET};
-    }
 }

@@ -1,4 +1,4 @@
-/* Reads the zones, replica sets and latches in turn, and keeps a finding for each (see
+/* Reads the zones, replica sets and latches in turn, and writes a finding for each (see
  * watch/inspector.h). */
 #include "watch/inspector.h"
 
@@ -10,6 +10,7 @@
 #include "core/adoption.h"
 #include "driver/target_of.h"
 #include "driver/zone_records.h"
+#include "row.h"
 #include "target_judge.h"
 
 /* The pause between two reads. Route 53 allows an account ten requests a second, and moves need
@@ -36,8 +37,6 @@ struct inspector {
     uint32_t service, target_index;
     struct inspection pending; /* the finding for the read under way */
     struct driver_target target;
-    struct inspection found[SERVICE_MAX * (ZONE_MAX + 2)];
-    uint32_t found_count;
     uint64_t fence_epochs[SERVICE_MAX]; /* the newest epoch in each service's fences, or 0 */
     struct newest_fence newest_fences[SERVICE_MAX];
     /* The inspector normally reads all targets in a fixed order. But when the version of a replica
@@ -82,24 +81,23 @@ static bool is_to_be_read(const struct service *service) {
 static const char *target_name_at(const struct spec_service *spec, uint32_t target_index) {
     enum target_kind kind = fenced_target_kind(spec, target_index);
     return target_index < spec->zone_count ? spec->zones[target_index].id
-           : kind == KIND_MONGO            ? INSPECTION_SET
+           : kind == KIND_MONGO            ? "replica set"
                                            : LATCH_NAME;
 }
 
-/* Returns the element of inspector->found that holds the finding for the same target as `pending`,
- * or else a new element. There is always room, because all findings belong to one spec, and the
- * array has an element for every target that a spec can have. */
-static struct inspection *finding_slot_for(struct inspector *inspector,
-                                           const struct inspection *pending) {
-    const struct inspection *found = inspector_find(inspector, pending->service, pending->zone);
-    if (found != NULL) {
-        return &inspector->found[found - inspector->found];
+static struct inspection *finding_at(const struct inspector *inspector, uint32_t s,
+                                         uint32_t target_index) {
+    const struct spec_service *spec = &poller_state(&inspector->poller)->spec.services[s];
+    struct service_row *row = poller_row(&inspector->poller, s);
+    if (target_index < spec->zone_count) {
+        return &row->zones[target_index].target;
     }
-    assert(inspector->found_count < ARRAY_LENGTH(inspector->found));
-    return &inspector->found[inspector->found_count++];
+    return fenced_target_kind(spec, target_index) == KIND_MONGO ? &row->set : &row->latch_object;
 }
 
-static void log_changed_finding(const struct inspection *before, const struct inspection *finding) {
+static void log_changed_finding(const struct inspector *inspector, const struct inspection *before) {
+    const struct inspection *finding = &inspector->pending;
+    const struct spec_service *spec = &poller_state(&inspector->poller)->spec.services[inspector->service];
     bool same =
         before->facts.result == finding->facts.result && text_equal(before->words, finding->words);
     if (same ||
@@ -111,8 +109,8 @@ static void log_changed_finding(const struct inspection *before, const struct in
                            : finding->facts.result == TARGET_IMMOVABLE  ? LOG_TARGET_IMMOVABLE
                                                                         : LOG_TARGET_FOREIGN;
     const struct log_field fields[] = {
-        LOG_TEXT("service", finding->service),
-        LOG_TEXT("zone", finding->zone),
+        LOG_TEXT("service", spec->name),
+        LOG_TEXT("zone", target_name_at(spec, inspector->target_index)),
         LOG_TEXT("why", finding->words),
     };
     log_write(event, fields, ARRAY_LENGTH(fields));
@@ -166,16 +164,12 @@ static void on_target_read(void *context, const struct error *error,
         return;
     }
     const struct state *state = poller_state(&inspector->poller);
-    uint32_t s = state_find_service(state, finding->service);
-    bool is_of_target =
-        poller_answer_counts(&inspector->poller) && s != NONE_INDEX && s == inspector->service &&
-        inspector->target_index < fenced_target_count(&state->spec.services[s]) &&
-        text_equal(target_name_at(&state->spec.services[s], inspector->target_index),
-                   finding->zone);
+    uint32_t s = inspector->service;
+    bool is_of_target = poller_answer_counts(&inspector->poller);
     bool counts = is_of_target && is_to_be_read(&state->services[s]) &&
                   inspection_is_current(finding, &state->services[s]);
     if (is_of_target && error == NULL) {
-        note_fence(inspector, finding->service, reading);
+        note_fence(inspector, state->services[s].name, reading);
         /* A successor's fence has its own alarm, and is no foreign change. */
         counts =
             counts && !incarnation_supersedes(state, s, inspector->newest_fences[s].incarnation);
@@ -186,7 +180,7 @@ static void on_target_read(void *context, const struct error *error,
                             &(struct zone_view){state, s, inspector->target_index,
                                                 &inspector->target.zone, reading});
         }
-    } else if (counts && text_equal(finding->zone, LATCH_NAME)) {
+    } else if (counts && finding->facts.kind == KIND_LATCH) {
         inspector->latch_was_silent[s] = error->code == ERROR_TIMEOUT;
     }
     if (counts && inspector->is_out_of_turn && error != NULL && error->code == ERROR_UNAVAILABLE) {
@@ -194,9 +188,10 @@ static void on_target_read(void *context, const struct error *error,
          * members yet. */
         inspector->set_is_due[s] = true;
     } else if (counts && is_at_rest(&state->services[s])) {
+        struct inspection *kept = finding_at(inspector, s, inspector->target_index);
         if (error != NULL) {
             target_judge_failure(state, s, inspector->target_index,
-                                 inspector_find(inspector, finding->service, finding->zone), error,
+                                 kept, error,
                                  finding);
         } else {
             target_judge_reading(state, s, inspector->target_index, &inspector->target, reading,
@@ -204,9 +199,9 @@ static void on_target_read(void *context, const struct error *error,
         }
         (void)text_clean(finding->words);
         finding->facts.read_ms = poller_now_ms(&inspector->poller);
-        struct inspection *slot = finding_slot_for(inspector, finding);
-        log_changed_finding(slot, finding);
-        *slot = *finding;
+        finding->spec_index = state->spec_index;
+        log_changed_finding(inspector, kept);
+        *kept = *finding;
     }
     advance_to_next_target(inspector);
 }
@@ -240,8 +235,6 @@ static void read_target(struct inspector *inspector, const struct state *state) 
     assert(inspector->target_index < fenced_target_count(spec));
     struct inspection *pending = &inspector->pending;
     memset(pending, 0, sizeof *pending);
-    memcpy(pending->service, service->name, sizeof pending->service);
-    (void)TEXT_COPY(pending->zone, target_name_at(spec, inspector->target_index));
     pending->facts.kind = kind;
     pending->epoch = service->epoch;
     pending->is_early = inspection_is_early(service);
@@ -286,6 +279,16 @@ static void read_due_set(struct inspector *inspector) {
     }
 }
 
+static void forget_targets(struct service_row *row) {
+    if (row == NULL) {
+        return;
+    }
+    row->set = row->latch_object = (struct inspection){0};
+    for (uint32_t z = 0; z < ZONE_MAX; z++) {
+        row->zones[z].target = (struct inspection){0};
+    }
+}
+
 static void forget_findings(struct poller *poller) {
     struct inspector *inspector = (struct inspector *)poller;
     memset(inspector->config_versions, 0, sizeof inspector->config_versions);
@@ -293,8 +296,9 @@ static void forget_findings(struct poller *poller) {
     inspector->turn_service = 0;
     inspector->turn_target_index = 0;
     memset(inspector->latch_was_silent, 0, sizeof inspector->latch_was_silent);
-    memset(inspector->found, 0, sizeof inspector->found);
-    inspector->found_count = 0;
+    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
+        forget_targets(poller->options.readings->rows[s]);
+    }
     memset(inspector->fence_epochs, 0, sizeof inspector->fence_epochs);
     memset(inspector->newest_fences, 0, sizeof inspector->newest_fences);
     inspector->service = 0;
@@ -302,11 +306,10 @@ static void forget_findings(struct poller *poller) {
 }
 
 static bool is_unread(const struct inspector *inspector, uint32_t s, uint32_t target_index) {
-    const struct state *state = poller_state(&inspector->poller);
-    const struct service *service = &state->services[s];
-    const struct inspection *found = inspector_find(
-        inspector, service->name, target_name_at(&state->spec.services[s], target_index));
-    return is_at_rest(service) && (found == NULL || !inspection_is_current(found, service));
+    const struct service *service = &poller_state(&inspector->poller)->services[s];
+    const struct inspection *found = finding_at(inspector, s, target_index);
+    return is_at_rest(service) &&
+           (found->facts.result == TARGET_NOT_READ || !inspection_is_current(found, service));
 }
 
 /* Returns whether some target has no up-to-date finding. That can be so at the end of a round too,
@@ -395,58 +398,11 @@ void inspector_see_config(struct inspector *inspector, uint32_t service, uint64_
     read_due_set(inspector);
 }
 
-const struct inspection *inspector_find(const struct inspector *inspector, const char *service,
-                                        const char *zone) {
-    for (uint32_t i = 0; i < inspector->found_count; i++) {
-        const struct inspection *found = &inspector->found[i];
-        if (text_equal(found->service, service) && text_equal(found->zone, zone)) {
-            return found;
-        }
-    }
-    return NULL;
-}
-
-void inspector_find_facts(const struct inspector *inspector, const char *service, const char *zone,
-                          struct target_facts *ret) {
-    const struct state *state = poller_state(&inspector->poller);
-    const struct inspection *found =
-        inspector_find(inspector, service, zone == NULL ? INSPECTION_SET : zone);
-    uint32_t s = state_find_service(state, service);
-    if (found == NULL || s == NONE_INDEX || !inspection_is_current(found, &state->services[s])) {
-        *ret = (struct target_facts){.result = TARGET_NOT_READ, .words = "not read yet"};
-        return;
-    }
-    *ret = found->facts;
-    ret->words = found->words;
-    ret->points_to = found->points_to;
-    ret->ttl = found->ttl;
-}
-
 void inspector_add_fences(const struct inspector *inspector, struct policy_input *input) {
     bool current = poller_has_current_spec(&inspector->poller);
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
         input->fence_epochs[s] = current ? inspector->fence_epochs[s] : 0;
         input->newest_fences[s] = current ? inspector->newest_fences[s] : (struct newest_fence){0};
-    }
-}
-
-static_assert(REGION_MAX <= 16, "stray_to has a bit for each region");
-
-void inspector_stray_zones(const struct inspector *inspector,
-                           uint8_t ret[SERVICE_MAX][REGION_MAX]) {
-    const struct state *state = poller_state(&inspector->poller);
-    for (uint32_t i = 0;
-         inspector->poller.spec_index == state->spec_index && i < inspector->found_count; i++) {
-        const struct inspection *found = &inspector->found[i];
-        uint32_t s = found->stray_to == 0 ? NONE_INDEX : state_find_service(state, found->service);
-        if (s == NONE_INDEX || !inspection_is_current(found, &state->services[s])) {
-            continue;
-        }
-        const struct spec_service *spec = &state->spec.services[s];
-        for (uint32_t z = 0; z < spec->zone_count; z++) {
-            ret[s][__builtin_ctz(found->stray_to)] |=
-                (uint8_t)(text_equal(spec->zones[z].id, found->zone) << z);
-        }
     }
 }
 

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "driver/target_of.h"
 #include "driver/zone_records.h"
+#include "row.h"
 
 /* A follower tests at this interval whether it may write the latches. After a failed test it tests
  * more often. Followers need these tests because any of them may be the leader when a move has to
@@ -22,90 +23,24 @@
 /* After an outage of the bucket, Route 53's checkers may go on reporting failures for this long. */
 #define CHECKERS_RECOVER_MS 120000
 
-/* The last findings about one service's latch. */
-struct latch_reading {
-    /* The CLOCK_BOOTTIME at which this node last finished testing whether it may write the latch's
-     * S3 object; 0 if it never has. */
-    uint64_t write_ms;
-    /* Why this node can't write the latch's S3 object; "" if it can. */
-    char write_error[REASON_SIZE];
-    /* The CLOCK_BOOTTIME at which the latch's Route 53 health checks were last read; 0 if they
-     * never were. */
-    uint64_t checks_ms;
-    /* What is wrong with the latch's Route 53 health checks; "" if nothing is. */
-    char checks_problem[REASON_SIZE];
-    /* If that problem is that Route 53's checkers can't read the object: when that was first seen,
-     * and what this node's tests of the bucket showed at that time. Otherwise both are 0. */
-    uint64_t unreadable_ms;
-    enum { BUCKET_UNTESTED, BUCKET_WORKED, BUCKET_FAILED } bucket;
-    /* The ID of the latch's Route 53 health check named `move`; "" if that check doesn't exist.
-     * When the check finds the keyword in the S3 object, Route 53 sends the users to the
-     * standby. */
-    char move_id[LATCH_CHECK_ID_SIZE];
-    uint64_t follows_ms; /* latch_follows_ms of that check */
-    /* Why the last read of the latch's Route 53 health checks failed; "" if it succeeded. */
-    char checks_error[REASON_SIZE];
-};
-
 struct latch_watch {
     struct poller poller;
     const struct reach_watch *reach;
     uint32_t service; /* the index of the service that is being tested */
     struct driver_target target;
     char service_name[NAME_SIZE]; /* the name of that service, in case the spec changes */
-    struct {
-        char service[NAME_SIZE];
-        struct latch_reading reading;
-    } found[SERVICE_MAX];
 };
 
 /* --- the periodic tests of all latches --- */
 
-/* Returns the element of watch->found that stores the findings about the service's latch. If the
- * service has none yet, it gets a free element, or the element of a service that has left the
- * spec. */
-static struct latch_reading *reading_slot_for(struct latch_watch *watch, const char *service) {
-    uint32_t free_slot = 0;
-    for (uint32_t i = 0; i < SERVICE_MAX; i++) {
-        if (text_equal(watch->found[i].service, service)) {
-            return &watch->found[i].reading;
-        }
-        if (state_find_service(poller_state(&watch->poller), watch->found[i].service) ==
-            NONE_INDEX) {
-            free_slot = i;
-        }
-    }
-    memset(&watch->found[free_slot], 0, sizeof watch->found[free_slot]);
-    (void)TEXT_COPY(watch->found[free_slot].service, service);
-    return &watch->found[free_slot].reading;
+/* Returns NULL if a new spec has removed the service. */
+static struct latch_reading *reading_of(const struct latch_watch *watch, const char *name) {
+    uint32_t service = state_find_service(poller_state(&watch->poller), name);
+    return service == NONE_INDEX ? NULL : &poller_row(&watch->poller, service)->latch;
 }
 
-/* Returns what this poller has found out about the service's latch, or NULL if it has no findings
- * yet. For some latches, another poller (reach_watch.h) tests the right to write, and the result
- * lacks that test. find_write_error covers both pollers. */
-static const struct latch_reading *find_reading(const struct latch_watch *watch,
-                                                const char *service) {
-    for (uint32_t i = 0; i < SERVICE_MAX; i++) {
-        if (text_equal(watch->found[i].service, service)) {
-            return &watch->found[i].reading;
-        }
-    }
-    return NULL;
-}
-
-/* Returns why this node can't write the service's latch, or "" if it can or hasn't tried yet. Sets
- * *ret_tested_ms to the CLOCK_BOOTTIME of the last test, or to 0 if there was none. */
-static const char *find_write_error(const struct latch_watch *watch, uint32_t service,
-                                    uint64_t *ret_tested_ms) {
-    const struct reach_record *tested = reach_watch_find_latch_test(watch->reach, service);
-    if (tested != NULL) {
-        *ret_tested_ms = tested->began_ms;
-        return tested->failures > 0 ? tested->cause : "";
-    }
-    const struct latch_reading *own =
-        find_reading(watch, poller_state(&watch->poller)->services[service].name);
-    *ret_tested_ms = own == NULL ? 0 : own->write_ms;
-    return own == NULL ? "" : own->write_error;
+static struct latch_facts read_latch(const struct latch_watch *watch, uint32_t service) {
+    return readings_latch(watch->poller.options.readings, poller_state(&watch->poller), service);
 }
 
 static void end_turn(struct latch_watch *watch) {
@@ -124,14 +59,14 @@ static void end_turn(struct latch_watch *watch) {
 static void forget_outage_of_bucket(const struct latch_watch *watch, const char *name,
                                     struct latch_reading *reading) {
     uint32_t service = state_find_service(poller_state(&watch->poller), name);
-    if (service == NONE_INDEX || reading->unreadable_ms == 0) {
+    if (reading->unreadable_ms == 0) {
         reading->bucket = BUCKET_UNTESTED;
         return;
     }
     const struct reach_record *test = reach_watch_find_latch_test(watch->reach, service);
-    uint64_t tested_ms;
-    bool fails = find_write_error(watch, service, &tested_ms)[0] != '\0';
-    bool is_tested = tested_ms > reading->unreadable_ms && (test == NULL || !test->is_busy);
+    const struct latch_facts latch = read_latch(watch, service);
+    bool fails = latch.write_error[0] != '\0';
+    bool is_tested = latch.write_ms > reading->unreadable_ms && (test == NULL || !test->is_busy);
     bool has_failed = fails || (test != NULL && test->failed_ms != 0 &&
                                 test->failed_ms + CHECKERS_RECOVER_MS > reading->unreadable_ms);
     if (reading->bucket == BUCKET_UNTESTED && (has_failed || is_tested)) {
@@ -146,7 +81,10 @@ static void forget_outage_of_bucket(const struct latch_watch *watch, const char 
 
 static void note_checks(struct latch_watch *watch, const char *service, const struct error *error,
                         const struct latch_checks *checks) {
-    struct latch_reading *reading = reading_slot_for(watch, service);
+    struct latch_reading *reading = reading_of(watch, service);
+    if (reading == NULL) {
+        return;
+    }
     (void)TEXT_COPY(reading->checks_error, error == NULL ? "" : error->message);
     if (error == NULL) {
         reading->checks_ms = poller_now_ms(&watch->poller);
@@ -184,11 +122,11 @@ static void on_writable(void *context, const struct error *error, const char *de
         end_turn(watch);
         return;
     }
-    struct latch_reading *reading = reading_slot_for(watch, watch->service_name);
-    reading->write_ms = poller_now_ms(&watch->poller);
-    (void)TEXT_COPY(reading->write_error, error != NULL    ? error->message
-                                          : denial != NULL ? denial
-                                                           : "");
+    struct latch_reading *reading = reading_of(watch, watch->service_name);
+    if (reading != NULL) {
+        reading->write.tested_ms = poller_now_ms(&watch->poller);
+        (void)TEXT_COPY(reading->write.error, error != NULL ? error->message : denial != NULL ? denial : "");
+    }
     read_checks_if_leader(watch);
 }
 
@@ -391,14 +329,9 @@ void latch_watch_survey(struct latch_watch *watch, uint32_t service, struct latc
 
 /* --- creation and results --- */
 
-static void forget_readings(struct poller *poller) {
-    struct latch_watch *watch = (struct latch_watch *)poller;
-    memset(watch->found, 0, sizeof watch->found);
-}
-
 struct latch_watch *latch_watch_create(const struct poller_options *options,
                                        const struct reach_watch *reach) {
-    static const struct poller_ops ops = {.poll = read_next_latch, .reset = forget_readings};
+    static const struct poller_ops ops = {.poll = read_next_latch};
     struct latch_watch *watch = poller_create(sizeof *watch, &ops, options);
     watch->reach = reach;
     return watch;
@@ -408,36 +341,9 @@ uint64_t latch_watch_unwritable(const struct latch_watch *watch) {
     const struct state *state = poller_state(&watch->poller);
     uint64_t bits = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        uint64_t tested_ms;
         bool is_denied = spec_has_latch(&state->spec.services[s]) &&
-                         find_write_error(watch, s, &tested_ms)[0] != '\0';
+                         read_latch(watch, s).write_error[0] != '\0';
         bits |= is_denied ? UINT64_C(1) << s : 0;
     }
     return bits;
-}
-
-void latch_watch_find_facts(const struct latch_watch *watch, const struct inspector *inspector,
-                            uint32_t service, struct latch_facts *ret) {
-    assert(watch != NULL && service < SERVICE_MAX);
-    const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[service];
-    const struct latch_reading *reading = find_reading(watch, spec->name);
-    *ret = (struct latch_facts){
-        .are_pairs = true, .is_armed = true, .checks_problem = "", .checks_error = ""};
-    for (uint32_t z = 0; z < spec->zone_count; z++) {
-        const struct inspection *found = inspector_find(inspector, spec->name, spec->zones[z].id);
-        ret->are_pairs = ret->are_pairs && found != NULL && found->are_pairs;
-        /* Writing the latch moves traffic by changing the result of one Route 53 health check,
-         * whose ID is reading->move_id. If the zone's records use a different health check, writing
-         * the latch has no effect on them. */
-        bool follows = found != NULL && (reading == NULL || reading->checks_ms == 0 ||
-                                         text_equal(found->check_id, reading->move_id));
-        ret->is_armed = ret->is_armed && follows && found->is_armed;
-    }
-    ret->write_error = find_write_error(watch, service, &ret->write_ms);
-    if (reading != NULL) {
-        ret->checks_ms = reading->checks_ms;
-        ret->follows_ms = reading->follows_ms;
-        ret->checks_problem = reading->checks_problem;
-        ret->checks_error = reading->checks_error;
-    }
 }

@@ -2,7 +2,7 @@ watch_dependencies = [
   base_dep,
   core_dep,
   config_dep,
-  explain_dep,
+  readings_dep,
   poller_dep,
   program_dep,
   http_dep,

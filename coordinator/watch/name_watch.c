@@ -8,6 +8,7 @@
 
 #include "base/allocate.h"
 #include "driver/target_of.h"
+#include "row.h"
 
 /* The minimum time between two reads of a zone by name_watch_survey, which checks a service's DNS
  * names before an adoption. The limit keeps a script that repeats a dry run from using up the DNS
@@ -19,13 +20,9 @@ struct watched {
     struct name_watch *watch;
     uint32_t service, zone;
     struct zone_apex apex;
-    /* The warnings from the zone's listing, and those from DNS look-ups. Each is NULL if there are
-     * no such warnings. */
-    struct name_findings *of_listing, *of_answers;
     struct zone_lookups *lookups; /* NULL unless look-ups are under way */
     struct own_read *read;        /* NULL unless the watch's own read is under way */
     uint64_t next_read_ms;
-    bool is_judged;
     enum zone_presence alias; /* with `alias_end`, the result of zone_find_alias */
     char alias_end[DNS_NAME_SIZE];
     bool is_large; /* the provider needs several replies to list the zone */
@@ -98,6 +95,10 @@ static struct driver *driver_of(const struct watched *watched) {
         .drivers[spec_zone_kind(&spec->services[watched->service].zones[watched->zone])];
 }
 
+static struct names_reading *reading_of(const struct watched *watched) {
+    return &poller_row(&watched->watch->poller, watched->service)->of_spec.names[watched->zone];
+}
+
 static void keep_findings(struct name_findings **kept, const struct name_findings *findings) {
     free(*kept);
     *kept = NULL;
@@ -115,7 +116,7 @@ static void on_looked_up(void *context, const struct zone_questions *questions) 
     if (poller_has_current_spec(poller)) {
         zone_judge_answers(&poller_state(poller)->spec, watched->service, watched->zone,
                            &watched->apex, questions, &findings);
-        keep_findings(&watched->of_answers, &findings);
+        keep_findings(&reading_of(watched)->of_answers, &findings);
     }
     wake_waiters(watched->watch);
 }
@@ -144,8 +145,8 @@ void name_watch_take(struct name_watch *watch, const struct zone_view *view) {
     struct zone_questions questions;
     zone_survey(view, &watched->apex, &findings, &questions);
     watched->alias = zone_find_alias(view, &watched->apex, watched->alias_end);
-    keep_findings(&watched->of_listing, &findings);
-    watched->is_judged = true;
+    keep_findings(&reading_of(watched)->of_listing, &findings);
+    reading_of(watched)->is_judged = true;
     watched->is_large |= watched->apex.name[0] != '\0' &&
                          view->target->listing == LISTING_FROM_START &&
                          !view->reading->zone.listing->is_whole;
@@ -153,24 +154,8 @@ void name_watch_take(struct name_watch *watch, const struct zone_view *view) {
         watched->lookups = zone_look_up(driver_of(watched), &questions, on_looked_up, watched);
     }
     if (watched->lookups == NULL) {
-        keep_findings(&watched->of_answers, &(const struct name_findings){.count = 0});
+        keep_findings(&reading_of(watched)->of_answers, &(const struct name_findings){.count = 0});
     }
-}
-
-bool name_watch_find(const struct name_watch *watch, uint32_t service,
-                     struct name_findings *findings) {
-    const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[service];
-    bool is_judged = true;
-    for (uint32_t z = 0; z < spec->zone_count; z++) {
-        const struct watched *watched =
-            poller_has_current_spec(&watch->poller) ? watch->zones[service][z] : NULL;
-        is_judged = is_judged && watched != NULL && watched->is_judged;
-        if (watched != NULL) {
-            name_findings_merge(findings, watched->of_listing);
-            name_findings_merge(findings, watched->of_answers);
-        }
-    }
-    return is_judged;
 }
 
 const char *name_watch_find_alias(const struct name_watch *watch, uint32_t service) {
@@ -253,8 +238,6 @@ static void forget_zone(struct watched *watched) {
     if (watched->read != NULL) {
         watched->read->watched = NULL;
     }
-    free(watched->of_listing);
-    free(watched->of_answers);
     free(watched);
 }
 

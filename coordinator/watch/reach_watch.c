@@ -6,10 +6,12 @@
 #include <stdlib.h>
 
 #include "base/allocate.h"
+#include "base/text.h"
 #include "driver/capacity.h"
 #include "path_list.h"
 #include "driver/target_of.h"
 #include "core/rule.h"
+#include "row.h"
 
 /* The most tests that one run of the poller may start for targets that aren't DNS zones. */
 #define OTHER_TESTS_AT_ONCE 4
@@ -28,9 +30,6 @@
 /* The poller runs once a second, but its timer may fire up to this much early. So a test that is
  * due within this time counts as due. */
 #define TIMER_SLACK_MS 50
-
-/* The rule for moves begins no cut-over on an older answer of a zone's API. */
-#define DNS_FRESH_MS 10000
 
 /* A driver that forwards each request to the real driver of its kind. */
 struct watched_driver {
@@ -75,6 +74,47 @@ static struct request unwrap_request(void *context) {
     return request;
 }
 
+/* --- the table of readings --- */
+
+static bool has_result(const struct reach_record *route) {
+    return route->due_ms != 0 || route->failures > 0;
+}
+
+static void add_path(struct reach_reading *reach, const struct target_path *path, uint32_t service) {
+    const struct reach_record *route = &path->route;
+    if (route->kind == ROUTE_ZONE) {
+        reach->zones_fail |= route->is_reported;
+        if (path->answered_ms < reach->zones_answered_ms) {
+            reach->zones_answered_ms = path->answered_ms;
+        }
+    } else if (route->kind == ROUTE_LATCH) {
+        reach->latch_fails |= route->is_reported;
+        if (path->service == service && has_result(route)) {
+            reach->has_latch_test = true;
+            reach->latch_test.tested_ms = route->began_ms;
+            (void)TEXT_COPY(reach->latch_test.error, route->failures > 0 ? route->cause : "");
+        }
+    }
+}
+
+/* Writes for each service what its paths to zones and to the latch show. */
+static void write_readings(struct poller *poller) {
+    const struct reach_watch *watch = (struct reach_watch *)poller;
+    if (poller->is_closing || !poller_has_current_spec(poller)) {
+        return;
+    }
+    for (uint32_t s = 0; s < poller_state(poller)->spec.service_count; s++) {
+        poller_row(poller, s)->of_spec.reach =
+            (struct reach_reading){.zones_answered_ms = UINT64_MAX};
+    }
+    for (const struct target_path *path = watch->paths; path != NULL; path = path->next) {
+        for (uint64_t left = path->route.services; left != 0; left &= left - 1) {
+            uint32_t s = (uint32_t)__builtin_ctzll(left);
+            add_path(&poller_row(poller, s)->of_spec.reach, path, s);
+        }
+    }
+}
+
 /* --- forwarded requests --- */
 
 static struct request *begin_request(struct driver *driver, uint64_t path_id,
@@ -113,6 +153,7 @@ static void end_request(const struct request *request, bool is_answered) {
         found->is_doubted = false;
         found->answered_ms = now_ms;
         reach_note_working(&found->route, now_ms, watch->poller.options.every_ms);
+        write_readings(&watch->poller);
     } else if (contradicts_last_test) {
         found->is_doubted = true;
     }
@@ -254,6 +295,7 @@ static void end_test(const struct request *request, const struct error *error) {
     }
     reach_end_test(&found->route, error == NULL ? NULL : error->message, now_ms,
                    watch->poller.options.every_ms);
+    write_readings(&watch->poller);
 }
 
 static void on_test_read(void *context, const struct error *error,
@@ -389,6 +431,7 @@ static void update_list(struct reach_watch *watch, const struct state *state) {
     if (watch->poller.spec_index != state->spec_index) {
         watch->paths = path_list_rebuild(watch->paths, state);
         watch->poller.spec_index = state->spec_index;
+        write_readings(&watch->poller);
     }
 }
 
@@ -425,6 +468,7 @@ static void run_due_tests(struct poller *poller) {
         }
         begin_test(watch, state, next);
     }
+    write_readings(poller);
 }
 
 /* A switchover's cut-over waits for a current reading of its zones, so don't wait for the timer. */
@@ -436,26 +480,6 @@ static void hurry_for_rule(struct poller *poller) {
 }
 
 /* --- reports --- */
-
-void reach_watch_read_dns(const struct reach_watch *watch, uint32_t service,
-                          struct service_readings *ret) {
-    uint64_t now_ms = poller_now_ms(&watch->poller);
-    bool is_current = poller_has_current_spec(&watch->poller);
-    ret->zones_are_unread = !is_current;
-    for (const struct target_path *listed = watch->paths; is_current && listed != NULL;
-         listed = listed->next) {
-        const struct reach_record *route = &listed->route;
-        if ((route->services >> service & 1) == 0) {
-            continue;
-        }
-        if (route->kind == ROUTE_ZONE) {
-            ret->zones_fail |= route->is_reported;
-            ret->zones_are_unread |=
-                listed->answered_ms == 0 || now_ms - listed->answered_ms > DNS_FRESH_MS;
-        }
-        ret->latch_fails |= route->kind == ROUTE_LATCH && route->is_reported;
-    }
-}
 
 void reach_watch_compare_report(struct reach_watch *watch, const struct report *report,
                                 bool of_leader) {
@@ -487,8 +511,7 @@ const struct reach_record *reach_watch_find_latch_test(const struct reach_watch 
     const struct target_path *listed =
         poller_has_current_spec(&watch->poller) ? watch->paths : NULL;
     for (; listed != NULL; listed = listed->next) {
-        bool has_result = listed->route.due_ms != 0 || listed->route.failures > 0;
-        if (listed->kind == KIND_LATCH && listed->service == service && has_result) {
+        if (listed->kind == KIND_LATCH && listed->service == service && has_result(&listed->route)) {
             return &listed->route;
         }
     }
@@ -519,6 +542,6 @@ static void free_paths(struct poller *poller) {
 
 struct reach_watch *reach_watch_create(const struct poller_options *options) {
     static const struct poller_ops ops = {
-        .poll = run_due_tests, .on_applied = hurry_for_rule, .finish = free_paths};
+        .poll = run_due_tests, .reset = write_readings, .on_applied = hurry_for_rule, .finish = free_paths};
     return poller_create(sizeof(struct reach_watch), &ops, options);
 }

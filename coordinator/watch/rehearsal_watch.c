@@ -21,6 +21,7 @@
 #include "base/checksum.h"
 #include "base/text.h"
 #include "core/pending.h"
+#include "row.h"
 
 #define RECORD_PREFIX "rehearsal." /* before the fence's name */
 #define MARK "noctua-rehearsal/"   /* every value begins with it */
@@ -63,7 +64,7 @@ struct rehearsed {
     struct spec_zone zone;
     /* Like `zone`, with the rehearsal's record as its fence. That name is "" if it's too long. */
     struct spec_zone record;
-    struct zone_rehearsal finding;
+    struct zone_rehearsal unshown; /* takes the finding while the table has no place for it */
     struct arrival arrival;
     char text[DRIVER_FENCE_MAX]; /* the last value that this leader has sent, or "" */
     uint64_t epoch, due_ms, check_due_ms;
@@ -99,6 +100,21 @@ static uint64_t now_ms(const struct rehearsed *it) {
     return poller_now_ms(&it->watch->poller);
 }
 
+/* The table has a place only for a zone that is in the spec, and isn't being left. */
+static struct zone_rehearsal *finding_of(struct rehearsed *it) {
+    const struct state *state = poller_state(&it->watch->poller);
+    uint32_t s = state_find_service(state, it->service);
+    if (s == NONE_INDEX || it->is_leaving) {
+        return &it->unshown;
+    }
+    const struct spec_service *spec = &state->spec.services[s];
+    uint32_t z = spec_find_zone(spec, it->zone.id);
+    if (z == NONE_INDEX || !text_equal(spec->zones[z].fence_name, it->zone.fence_name)) {
+        return &it->unshown;
+    }
+    return &poller_row(&it->watch->poller, s)->zones[z].rehearsal;
+}
+
 static struct driver_target target_of(const struct rehearsed *it, const struct spec_zone *zone) {
     return (struct driver_target){
         FAMILY_ZONE,
@@ -121,7 +137,7 @@ static bool is_calm(const struct rehearsed *it) {
 
 static void plan_next(struct rehearsed *it) {
     uint64_t every_ms = it->watch->poller.options.every_ms;
-    bool has_failed = it->finding.result == REHEARSAL_FAILS;
+    bool has_failed = finding_of(it)->result == REHEARSAL_FAILS;
     it->due_ms = now_ms(it) + (is_own(it)   ? every_ms * (has_failed ? 1 : OWN_EVERY)
                                : has_failed ? HOSTED_AGAIN_MS
                                             : HOSTED_EVERY_MS);
@@ -129,9 +145,10 @@ static void plan_next(struct rehearsed *it) {
 
 /* Ends a rehearsal that has changed nothing. */
 static void give_up(struct rehearsed *it, bool has_failed, const char *what, const char *why) {
-    it->finding.result = has_failed ? REHEARSAL_FAILS : REHEARSAL_SKIPPED;
-    (void)snprintf(it->finding.words, sizeof it->finding.words, "%.100s%.150s", what, why);
-    (void)text_clean(it->finding.words);
+    struct zone_rehearsal *finding = finding_of(it);
+    finding->result = has_failed ? REHEARSAL_FAILS : REHEARSAL_SKIPPED;
+    (void)snprintf(finding->words, sizeof finding->words, "%.100s%.150s", what, why);
+    (void)text_clean(finding->words);
     it->has_left = it->is_leaving;
     plan_next(it);
 }
@@ -292,22 +309,23 @@ static void on_signature_read(void *context, const struct error *error,
     if (error != NULL) {
         return; /* the inspector reports a zone that can't be read */
     }
+    struct zone_rehearsal *finding = finding_of(it);
     enum zone_signature signature = reading->zone.signature;
     it->bad_signatures = signature == SIGNATURE_BAD ? it->bad_signatures + 1 : 0;
     it->may_change = signature == SIGNATURE_UNNEEDED || signature == SIGNATURE_VALID;
     /* A server may sign a moment after a change, so one bad signature is forgiven. A new leader's
      * first check isn't, because a move could begin before its second. */
-    it->finding.cannot_sign = it->bad_signatures > (it->is_patient ? 1 : 0);
+    finding->cannot_sign = it->bad_signatures > (it->is_patient ? 1 : 0);
     it->is_patient = true;
-    if (signature == SIGNATURE_UNNEEDED || it->finding.cannot_sign) {
+    if (signature == SIGNATURE_UNNEEDED || finding->cannot_sign) {
         set_signing(it, SIGNING_DOUBTED);
     }
     it->checks_record = it->checks_record && signature != SIGNATURE_UNKNOWN; /* it may be gone */
     if (it->bad_signatures == 1) {
         it->check_due_ms = now_ms(it) + SOON_MS;
-    } else if (!it->may_change && it->finding.result != REHEARSAL_OFF) {
-        it->finding.result = REHEARSAL_SKIPPED;
-        (void)TEXT_COPY(it->finding.words, "not rehearsed, because no valid signature was seen");
+    } else if (!it->may_change && finding->result != REHEARSAL_OFF) {
+        finding->result = REHEARSAL_SKIPPED;
+        (void)TEXT_COPY(finding->words, "not rehearsed, because no valid signature was seen");
     }
     /* A job that signs the zone from time to time would sign this record too, and the next change
      * would break the zone again. So only a new fence is a reason to look again. */
@@ -413,16 +431,17 @@ static void on_record_read(void *context, const struct error *error,
  * has ended, also says in the finding what is being waited for. */
 static bool knows_servers(struct rehearsed *it) {
     const struct driver_target target = target_of(it, &it->zone);
+    struct zone_rehearsal *finding = finding_of(it);
     struct dns_answers why;
     bool can_query = zone_can_query(driver_of(it), &target.zone, &why);
     const struct zone_servers *servers = zone_servers_learn(driver_of(it), &target.zone);
     if (!can_query && why.result == ANSWERS_PRIVATE) {
         give_up(it, false, "not rehearsed, because ", why.words);
-    } else if (it->finding.result == REHEARSAL_OFF && can_query) {
-        it->finding.result = is_own(it) ? REHEARSAL_PENDING : REHEARSAL_SKIPPED;
-        (void)TEXT_COPY(it->finding.words, "not rehearsed yet");
+    } else if (finding->result == REHEARSAL_OFF && can_query) {
+        finding->result = is_own(it) ? REHEARSAL_PENDING : REHEARSAL_SKIPPED;
+        (void)TEXT_COPY(finding->words, "not rehearsed yet");
         for (uint32_t i = 0; is_own(it) && servers != NULL && i < servers->told.count; i++) {
-            (void)TEXT_APPEND(it->finding.words, "%s%.60s", i == 0 ? " at " : ", ",
+            (void)TEXT_APPEND(finding->words, "%s%.60s", i == 0 ? " at " : ", ",
                               servers->told.items[i].name);
         }
     }
@@ -433,7 +452,7 @@ static bool knows_servers(struct rehearsed *it) {
 static bool take_turn(struct rehearsed *it, bool may_use_hosted) {
     struct rehearsal_watch *watch = it->watch;
     if (it->arrival.is_open) {
-        arrival_poll(&it->arrival, &it->finding);
+        arrival_poll(&it->arrival, finding_of(it));
         plan_next(it);
     }
     if (it->is_busy || it->has_left || watch->request_count == REQUESTS_MAX) {
@@ -469,8 +488,9 @@ static struct rehearsed *find_zone(const struct rehearsal_watch *watch, const ch
 static void set_leaving(struct rehearsed *it, bool is_leaving) {
     if (it->is_leaving != is_leaving) {
         arrival_cancel(&it->arrival);
-        it->finding = (struct zone_rehearsal){.result = REHEARSAL_OFF};
+        *finding_of(it) = (struct zone_rehearsal){.result = REHEARSAL_OFF};
         it->is_leaving = is_leaving;
+        *finding_of(it) = (struct zone_rehearsal){.result = REHEARSAL_OFF};
         it->has_left = false;
         it->failures = 0;
         it->due_ms = 0;
@@ -488,6 +508,8 @@ static void follow_zone(struct rehearsal_watch *watch, uint32_t s, uint32_t z) {
         it->watch = watch;
         (void)TEXT_COPY(it->service, service->name);
         watch->first = it;
+        poller_row(&watch->poller, s)->zones[z].rehearsal =
+            (struct zone_rehearsal){.result = REHEARSAL_OFF};
     }
     if (!text_equal(it->zone.server, zone->server) || !text_equal(it->zone.key, zone->key) ||
         !text_equal(it->zone.role, zone->role)) {
@@ -566,15 +588,4 @@ struct rehearsal_watch *rehearsal_watch_create(const struct poller_options *opti
     struct rehearsal_watch *watch = poller_create(sizeof *watch, &ops, options);
     watch->may_write = may_write;
     return watch;
-}
-
-void rehearsal_watch_find(const struct rehearsal_watch *watch, uint32_t service,
-                          struct zone_rehearsal ret[ZONE_MAX]) {
-    assert(service < SERVICE_MAX);
-    const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[service];
-    for (uint32_t z = 0; z < spec->zone_count; z++) {
-        const struct rehearsed *it = find_zone(watch, spec->name, &spec->zones[z]);
-        ret[z] = it != NULL && !it->is_leaving ? it->finding
-                                               : (struct zone_rehearsal){.result = REHEARSAL_OFF};
-    }
 }

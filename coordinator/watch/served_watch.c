@@ -14,6 +14,7 @@
 #include "base/allocate.h"
 #include "base/text.h"
 #include "driver/zone.h"
+#include "row.h"
 #include "way_judge.h"
 
 #define ROUNDS_MAX 16 /* how many services are tested at once; each test needs one socket */
@@ -21,13 +22,6 @@
 /* The longest pause between two tests of a service's URL while users aren't served or DNS gives no
  * usable answer. During an outage or a move, the tests are repeated without this pause. */
 #define UNSERVED_AGAIN_MS 5000
-
-/* The parts of a service's state on which the result of testing its URL depends. If any of them
- * changes, the result is discarded. */
-struct moment {
-    uint64_t epoch, outage_wall_ms;
-    uint32_t active;
-};
 
 /* One test of a service: the DNS queries for its records, followed by a request for its URL. */
 struct round {
@@ -47,9 +41,6 @@ struct round {
 struct watched {
     struct served_watch *watch;
     uint32_t service;
-    struct moment moment;
-    struct served_facts facts;
-    struct public_way way;
     uint64_t due_ms, way_due_ms;
     bool is_second_try;
     struct round round;
@@ -72,15 +63,19 @@ static const struct spec_service *spec_of(const struct watched *watched) {
     return &state_of(watched)->spec.services[watched->service];
 }
 
-static struct moment moment_of(const struct service *service) {
-    return (struct moment){service->epoch, service->outage.began_wall_ms, service->active};
+/* Gives the service's `served` and `way`. The watch must have the current spec. */
+static struct readings_of_spec *readings_of(const struct watched *watched) {
+    return &poller_row(&watched->watch->poller, watched->service)->of_spec;
+}
+
+static uint32_t active_of(const struct watched *watched) {
+    return state_of(watched)->services[watched->service].active;
 }
 
 static bool is_current(const struct watched *watched) {
-    struct moment now = moment_of(&state_of(watched)->services[watched->service]);
-    return poller_has_current_spec(&watched->watch->poller) && now.epoch == watched->moment.epoch &&
-           now.outage_wall_ms == watched->moment.outage_wall_ms &&
-           now.active == watched->moment.active;
+    return poller_has_current_spec(&watched->watch->poller) &&
+           served_reading_is_current(&readings_of(watched)->served,
+                                     &state_of(watched)->services[watched->service]);
 }
 
 static bool is_in_round(const struct watched *watched) {
@@ -96,6 +91,7 @@ conclude(struct watched *watched, enum served_result result, const char *format,
     const struct poller *poller = &watched->watch->poller;
     const struct service *service = &state_of(watched)->services[watched->service];
     bool is_urgent = service->outage.began_wall_ms != 0 || execution_is_moving(&service->execution);
+    struct served_facts *kept = &readings_of(watched)->served.facts;
     uint64_t pause_ms = poller->options.every_ms;
     /* Test the URL again sooner if users aren't served, or if DNS gave no usable answer. Don't
      * hurry if the HTTP request was sent but didn't show whether users are served: a site may block
@@ -104,7 +100,7 @@ conclude(struct watched *watched, enum served_result result, const char *format,
     /* Outside an outage or a move, store a new bad result only if a second try also fails, so that
      * one lost packet doesn't put a warning into a healthy `status`. */
     watched->is_second_try = !watched->is_second_try && !is_urgent && result != SERVED_YES &&
-                             result != watched->facts.result;
+                             result != kept->result;
     if (is_urgent || watched->is_second_try) {
         pause_ms = 0; /* the next run of the poller */
     } else if (hurries && pause_ms > UNSERVED_AGAIN_MS) {
@@ -116,11 +112,11 @@ conclude(struct watched *watched, enum served_result result, const char *format,
     }
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(watched->facts.words, sizeof watched->facts.words, format, arguments);
+    (void)vsnprintf(kept->words, sizeof kept->words, format, arguments);
     va_end(arguments);
-    (void)text_clean(watched->facts.words);
-    watched->facts.result = result;
-    watched->facts.asked_ms = watched->round.began_ms;
+    (void)text_clean(kept->words);
+    kept->result = result;
+    kept->asked_ms = watched->round.began_ms;
 }
 
 static void on_requested(void *context, const struct url_finding findings[URL_FAMILY_COUNT]) {
@@ -140,14 +136,14 @@ static void on_requested(void *context, const struct url_finding findings[URL_FA
      * the URL's host. */
     enum url_history before =
         is_in_active || url->record[0] == '\0'
-            ? url_watch_history(watched->watch->regions, watched->service, watched->moment.active)
+            ? url_watch_history(watched->watch->regions, watched->service, active_of(watched))
             : URL_WORKED_NOWHERE;
     enum served_result result = url_judge_finding(&findings[family], before);
     bool may_be_own = result == SERVED_UNKNOWN && findings[family].outcome != URL_REDIRECTED;
     char text[URL_FINDING_SIZE];
     conclude(watched, result, "%.80s %s%s%s%s%s", url->host,
              url_describe_finding(&findings[family], text), is_in_active ? " in " : "",
-             is_in_active ? state_of(watched)->spec.regions[watched->moment.active].name : "",
+             is_in_active ? state_of(watched)->spec.regions[active_of(watched)].name : "",
              family == URL_IPV6 ? " over IPv6" : "",
              may_be_own ? ", but perhaps only for the leader" : "");
 }
@@ -215,7 +211,7 @@ static void on_answered(void *context, const struct dns_answers *answers) {
     if (answers->result == ANSWERS_ELSEWHERE) {
         conclude(watched, may_lag(watched, answers) ? SERVED_UNKNOWN : SERVED_NO,
                  "%s, but %s is active", answers->words,
-                 state_of(watched)->spec.regions[watched->moment.active].name);
+                 state_of(watched)->spec.regions[active_of(watched)].name);
         return;
     }
     if (answers->result == ANSWERS_PRIVATE) {
@@ -247,7 +243,7 @@ static void ask_next_record(struct watched *watched) {
             watched->watch->round_count++;
             round->query =
                 zone_query_record(driver, &state_of(watched)->spec, watched->service, round->record,
-                                  watched->moment.active, on_answered, watched);
+                                  active_of(watched), on_answered, watched);
             return;
         }
     }
@@ -257,8 +253,8 @@ static void ask_next_record(struct watched *watched) {
 /* --- asking the resolver --- */
 
 static void go_the_way(struct watched *watched) {
-    const struct public_way *way = &watched->way;
-    uint32_t active = watched->moment.active;
+    const struct public_way *way = &readings_of(watched)->way;
+    uint32_t active = active_of(watched);
     if (way->result == WAY_OFF || way->result == WAY_THROUGH) {
         ask_next_record(watched);
     } else if (way->regions != 0 && (way->regions >> active & 1) == 0) {
@@ -278,7 +274,6 @@ static void look_up_host(struct watched *watched);
 static void on_looked_up(void *context, const struct error *error,
                          const struct name_values *values) {
     struct watched *watched = context;
-    struct public_way *way = &watched->way;
     watched->round.lookup = NULL;
     watched->watch->round_count--;
     if (!is_current(watched)) {
@@ -289,6 +284,7 @@ static void on_looked_up(void *context, const struct error *error,
         look_up_host(watched);
         return;
     }
+    struct public_way *way = &readings_of(watched)->way;
     if (error == NULL) {
         const char *alias = name_watch_find_alias(watched->watch->names, watched->service);
         way_judge(&state_of(watched)->spec, watched->service, values, alias, way);
@@ -333,11 +329,6 @@ static bool is_watched(const struct state *state, uint32_t service) {
            service_is_managed(&state->services[service]);
 }
 
-static struct served_facts no_result_yet(const struct service *service) {
-    return (struct served_facts){
-        .result = SERVED_NOT_YET, .epoch = service->epoch, .active = service->active};
-}
-
 /* Returns the entry that holds the service's test of `public_url`, and creates the entry if
  * necessary. If the spec or the service's epoch, active region or outage has changed since the
  * entry was made, its result is discarded and any test under way is cancelled. */
@@ -347,17 +338,14 @@ static struct watched *follow_service(struct served_watch *watch, uint32_t index
     if (watched == NULL) {
         watched = watch->services[index] = allocate_zeroed(sizeof *watched);
         const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[index];
-        watched->way.result = way_is_in_doubt(spec) ? WAY_NOT_YET : WAY_OFF;
+        poller_row(&watch->poller, index)->of_spec.way.result = way_is_in_doubt(spec) ? WAY_NOT_YET : WAY_OFF;
     } else if (is_current(watched)) {
         return watched;
     } else {
         stop_round(watched);
     }
-    *watched = (struct watched){.watch = watch,
-                                .service = index,
-                                .moment = moment_of(service),
-                                .way = watched->way,
-                                .facts = no_result_yet(service)};
+    *watched = (struct watched){.watch = watch, .service = index};
+    readings_of(watched)->served = served_reading_begin(service);
     return watched;
 }
 
@@ -383,7 +371,7 @@ static void begin_due_rounds(struct poller *poller) {
     while ((watched = find_due_service(watch)) != NULL && watch->round_count < ROUNDS_MAX) {
         watched->round = (struct round){.began_ms = poller_now_ms(poller)};
         bool looks_up =
-            watched->way.result != WAY_OFF && watched->round.began_ms >= watched->way_due_ms;
+            readings_of(watched)->way.result != WAY_OFF && watched->round.began_ms >= watched->way_due_ms;
         (looks_up ? look_up_host : go_the_way)(watched);
     }
 }
@@ -415,27 +403,4 @@ struct served_watch *served_watch_create(const struct poller_options *options,
     watch->regions = regions;
     watch->names = names;
     return watch;
-}
-
-void served_watch_find(const struct served_watch *watch, uint32_t service,
-                       struct served_facts *ret) {
-    assert(service < SERVICE_MAX);
-    const struct state *state = poller_state(&watch->poller);
-    const struct watched *watched = watch->services[service];
-    if (!is_watched(state, service)) {
-        *ret = (struct served_facts){.result = SERVED_OFF};
-    } else if (watched != NULL && is_current(watched)) {
-        *ret = watched->facts;
-    } else {
-        *ret = no_result_yet(&state->services[service]);
-    }
-}
-
-void served_watch_find_way(const struct served_watch *watch, uint32_t service,
-                           struct public_way *ret) {
-    assert(service < SERVICE_MAX);
-    const struct watched *watched = watch->services[service];
-    bool is_known = watched != NULL && poller_has_current_spec(&watch->poller) &&
-                    is_watched(poller_state(&watch->poller), service);
-    *ret = is_known ? watched->way : (struct public_way){.result = WAY_OFF};
 }

@@ -280,9 +280,9 @@ void target_judge_failure(const struct state *state, uint32_t s, uint32_t target
                           struct inspection *finding) {
     const struct execution *execution = &state->services[s].execution;
     bool is_missing = (error->code == ERROR_NOT_FOUND || error->code == ERROR_CONFLICT) &&
-                      !text_equal(finding->zone, LATCH_NAME);
-    bool of_set = text_equal(finding->zone, INSPECTION_SET);
-    if (before != NULL && inspection_is_current(before, &state->services[s]) &&
+                      finding->facts.kind != KIND_LATCH;
+    bool of_set = finding->facts.kind == KIND_MONGO;
+    if (inspection_is_current(before, &state->services[s]) &&
         before->points_to[0] != '\0') {
         *finding = *before;
         return;

@@ -1,10 +1,11 @@
 /* These functions judge whether a target (zone, replica set or latch) of the service with index `s`
  * matches the group's state. `target_index` numbers the service's targets as inspector.c does, with
- * the zones first. The caller must already have set the finding's service, zone and kind. */
+ * the zones first. The caller must already have set the finding's kind. */
 #ifndef WATCH_TARGET_JUDGE_H
 #define WATCH_TARGET_JUDGE_H
 
-#include "watch/inspector.h"
+#include "driver/driver.h"
+#include "readings/table.h"
 
 /* Fills in the finding from a successful read of a target. For a replica set, the function doesn't
  * check in which region the primary is. The service's health check of the kind `mongo` does
@@ -17,7 +18,7 @@ void target_judge_reading(const struct state *state, uint32_t s, uint32_t target
  * the finding only reports that failure. But a failed read must not hide that a zone's records
  * point to the wrong region, so there are two special cases.
  *
- * If the previous finding (`before`, or NULL) showed records that point to the wrong region, and no
+ * If the previous finding (`before`) showed records that point to the wrong region, and no
  * operation can have changed them since, the previous finding is kept.
  *
  * Otherwise, if the last move's step `dns` for this zone didn't end in success, the new finding

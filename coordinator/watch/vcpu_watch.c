@@ -19,7 +19,7 @@
 struct quota {
     struct quota *next;
     struct vcpu_pool pool;
-    struct vcpu_reading reading;
+    struct quota_reading reading;
     uint64_t due_ms;   /* CLOCK_BOOTTIME before which the quota isn't read again */
     bool is_wanted;    /* the quota waits to be read */
     bool asks_default; /* the next request is for AWS's default value of the quota */
@@ -39,7 +39,7 @@ static bool is_same_pool(const struct vcpu_pool *a, const struct vcpu_pool *b) {
            text_equal(a->external_id, b->external_id);
 }
 
-const struct vcpu_reading *vcpu_watch_want(struct vcpu_watch *watch, const struct vcpu_pool *pool) {
+const struct quota_reading *vcpu_watch_want(struct vcpu_watch *watch, const struct vcpu_pool *pool) {
     struct quota *quota = watch->quotas;
     while (quota != NULL && !is_same_pool(&quota->pool, pool)) {
         quota = quota->next;
@@ -51,7 +51,6 @@ const struct vcpu_reading *vcpu_watch_want(struct vcpu_watch *watch, const struc
         quota = allocate_zeroed(sizeof *quota);
         *quota = (struct quota){.next = watch->quotas, .pool = *pool};
         quota->reading.name = pool->kind == VCPU_FARGATE ? FARGATE_QUOTA : INSTANCES_QUOTA;
-        quota->reading.vcpus = VCPU_UNKNOWN;
         watch->quotas = quota;
         watch->count++;
     }
@@ -74,6 +73,7 @@ static void on_quota_read(void *context, enum vcpu_outcome outcome, uint32_t vcp
     } else if (outcome != VCPU_ONLY_DEFAULT) {
         quota->due_ms = poller_now_ms(&watch->poller) + READ_EVERY_MS;
         quota->reading.vcpus = vcpus;
+        quota->reading.is_known = vcpus != VCPU_UNKNOWN;
     }
     poller_continue_in(&watch->poller, VCPU_WATCH_GAP_MS);
 }

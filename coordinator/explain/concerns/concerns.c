@@ -304,8 +304,7 @@ static void evaluate_row(const struct search *search, uint32_t kind, uint32_t in
     }
     /* A concern of level SOON rises to level NOW once its alarm has woken a person. */
     if (concern.level == CONCERN_SOON && concern.alarm != ALARM_NONE &&
-        concern.urgency == URGENCY_NOW && facts->is_paged != NULL &&
-        facts->is_paged(facts->paged_context, concern.alarm, service_name(facts, &concern))) {
+        concern.urgency == URGENCY_NOW && facts_has_alarm(facts, concern.alarm, concern.service)) {
         concern.level = CONCERN_NOW;
     }
     if (facts_is_cut_off(facts)) {

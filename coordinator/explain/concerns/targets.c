@@ -58,12 +58,12 @@ static bool find_reading(const struct facts *facts, uint32_t service, unsigned r
 
 bool concern_targets_are_read(const struct facts *facts, uint32_t service) {
     struct reading unread;
-    return facts->target != NULL && !find_reading(facts, service, TARGET_NOT_READ, false, &unread);
+    return readings_are_leaders(facts->readings) && !find_reading(facts, service, TARGET_NOT_READ, false, &unread);
 }
 
 bool concern_targets_are_readable(const struct facts *facts, uint32_t service) {
     struct reading failed;
-    return facts->target != NULL && !find_reading(facts, service, TARGET_UNREADABLE, true, &failed);
+    return readings_are_leaders(facts->readings) && !find_reading(facts, service, TARGET_UNREADABLE, true, &failed);
 }
 
 /* If the spec has `foreign_change: repair`, people expect Noctua to correct DNS records that point
@@ -92,7 +92,7 @@ static bool has_skipped_record(const struct facts *facts, uint32_t service,
         !is_recent(facts, execution->end_wall_ms, SKIPPED_TOLD_MS)) {
         return false;
     }
-    for (uint32_t i = 0; i < execution->step_count && facts->target != NULL; i++) {
+    for (uint32_t i = 0; i < execution->step_count && readings_are_leaders(facts->readings); i++) {
         const struct step *step = &execution->steps[i];
         if (step->cause == STEP_CAUSE_SKIPPED && step->zone < spec->zone_count &&
             facts_read_target(facts, service, spec->zones[step->zone].id).result ==

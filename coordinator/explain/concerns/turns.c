@@ -301,8 +301,7 @@ bool concern_store_writable(const struct facts *facts, uint32_t service, struct 
                    !move_has_switched(&s->execution);
     bool is_stuck = facts->waiting[service].for_ms >= STEP_LATE_MS;
     /* An alarm that is open doesn't end merely because a move has begun. */
-    bool is_open = facts->is_paged != NULL &&
-                   facts->is_paged(facts->paged_context, ALARM_STORE_WRITABLE, s->name);
+    bool is_open = facts_has_alarm(facts, ALARM_STORE_WRITABLE, service);
     /* After an unfinished run, the move gets only a short time to put the stores right. */
     concern->hidden = may_run && !is_stuck && !is_open;
     concern->page_after_ms = concern->hidden ? STEP_LATE_MS : 0;

@@ -273,11 +273,11 @@ static json_t *duration_between(uint64_t start_ms, uint64_t end_ms) {
  * doesn't lead. */
 static const char *step_trouble(const struct facts *facts, uint32_t service, uint32_t i) {
     const struct service *s = &facts->state->services[service];
-    if (facts->trouble == NULL || !execution_is_open(&s->execution) ||
+    if (!execution_is_open(&s->execution) ||
         step_is_ended(s->execution.steps[i].phase)) {
         return "";
     }
-    return facts->trouble(facts->readings_context, s->name, i);
+    return facts_read_step_trouble(facts, service, i);
 }
 
 static json_t *step_row(const struct facts *facts, uint32_t service, uint32_t i) {

@@ -1,6 +1,5 @@
 /* Judges and describes the backups of a service's data that a service's spec tells Noctua to watch
- * (see explain/backups.h). The leader lists their S3 buckets, and facts->backup gives the
- * results. */
+ * (see explain/backups.h). The leader lists their S3 buckets. */
 #include "explain/backups.h"
 
 #include <assert.h>
@@ -9,34 +8,11 @@
 
 #include "base/text.h"
 #include "config/schedule_text.h"
-#include "core/schedule.h"
 #include "explain/words.h"
+#include "readings/backup_times.h"
 
 #define SIZE_TEXT_SIZE 32
 #define SLOW_UPLOAD ". If the next one is still uploading, make `grace` longer than an upload"
-/* A backup that was made up to this long before a scheduled time counts as the backup due at that
- * time. The user's backup job may finish early, or run by a clock without summer time. */
-#define EARLY_MS (UINT64_C(2) * 3600 * 1000)
-
-uint64_t backup_period_ms(const struct spec_backup *spec) {
-    switch (spec->schedule.kind) {
-    case SCHEDULE_NONE:
-        return spec->every_ms;
-    case SCHEDULE_WEEKLY:
-        return spec->schedule.weekdays == 0 ? 7 * DAY_MS : DAY_MS;
-    case SCHEDULE_MONTHLY:
-        return 28 * DAY_MS;
-    default:
-        return DAY_MS;
-    }
-}
-
-bool backup_is_overdue(const struct spec_backup *spec, uint64_t made_wall_ms, uint64_t wall_ms) {
-    uint64_t due_ms = spec->schedule.kind == SCHEDULE_NONE
-                          ? made_wall_ms + spec->every_ms
-                          : schedule_next_ms(&spec->schedule, made_wall_ms + EARLY_MS);
-    return wall_ms > due_ms + spec->grace_ms;
-}
 
 /* Returns whether the newest backup is small enough to raise an alarm. A `min_size` in percent
  * refers to the usual size, the median of the few backups before the newest. If backups stay small,
@@ -59,10 +35,7 @@ void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
     assert(backup < facts->state->spec.services[service].backup_count);
     const struct spec_backup *spec = &facts->state->spec.services[service].backups[backup];
     struct backup_facts *found = &ret->found;
-    *ret = (struct backup_verdict){.spec = spec, .found = {.key = "", .trouble = ""}};
-    if (facts->backup != NULL) {
-        facts->backup(facts->readings_context, service, backup, found);
-    }
+    *ret = (struct backup_verdict){.spec = spec, .found = facts_read_backup(facts, service, backup)};
     ret->is_unread = found->trouble[0] != '\0';
     ret->is_listed = found->read_ms != 0;
     if (ret->is_listed) {

@@ -23,15 +23,6 @@
  * for. */
 #define FLOOR_WATCHED_MS (UINT64_C(24) * 3600 * 1000)
 
-struct copies_facts facts_read_copies(const struct facts *facts, uint32_t service,
-                                      uint32_t capacity, uint32_t region) {
-    struct copies_facts copies = {.words = "only the leader reads it"};
-    if (facts->copies != NULL && region < facts->state->spec.region_count) {
-        (void)facts->copies(facts->readings_context, service, capacity, region, &copies);
-    }
-    return copies;
-}
-
 /* Returns a text about scaling up this capacity: first what would hinder that (or why the copies
  * couldn't be read), and then what a person should check beforehand. Either part may be missing. */
 static json_t *copies_trouble(const struct copies_facts *copies) {
@@ -132,9 +123,9 @@ static bool raise_is_unmet(const struct facts *facts, uint32_t service, uint32_t
     if (wanted == 0 || (is_unread && !is_open) || (copies.known && copies.ready >= wanted)) {
         return false;
     }
-    if (is_open && facts->trouble != NULL) {
+    if (is_open) {
         (void)text_copy(why, REASON_SIZE,
-                        facts->trouble(facts->readings_context, s->name, step_index));
+                        facts_read_step_trouble(facts, service, step_index));
     } else {
         (void)text_copy(why, REASON_SIZE,
                         step != NULL ? DETAIL_OF(facts, service, step) : copies.words);
@@ -181,7 +172,7 @@ static uint32_t find_start_delay_ms(const struct state *state, uint32_t service,
 }
 
 bool concern_capacity(const struct facts *facts, uint32_t service, struct concern *concern) {
-    if (facts->copies == NULL) {
+    if (!readings_are_leaders(facts->readings)) {
         return false;
     }
     const struct state *state = facts->state;

@@ -59,12 +59,12 @@ bool database_say_switchover_obstacle(const struct facts *facts, uint32_t servic
 
 bool database_say_warning(const struct facts *facts, uint32_t service, uint32_t database,
                           uint32_t number, char text[CONCERN_TEXT_SIZE]) {
-    if (facts->database_warnings == NULL || facts->for_http) {
+    if (facts->for_http) {
         return false;
     }
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
         const struct database_warnings *warnings =
-            facts->database_warnings(facts->readings_context, service, database, r);
+            readings_database_warnings(facts->readings, facts->state, service, database, r);
         uint32_t count = warnings == NULL ? 0 : warnings->count;
         if (number < count) {
             (void)snprintf(text, CONCERN_TEXT_SIZE, "%s in %s: %s",

@@ -1,44 +1,24 @@
-/* Tells whether DNS would follow a move, and describes the name servers' answers (see dns.h). All
- * readings come from the leader's callbacks in struct facts. */
+/* Says why DNS wouldn't follow a move, and describes the name servers' answers (see dns.h). */
 #include "explain/dns.h"
 
-#include <assert.h>
 #include <stdio.h>
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "core/capacity.h"
 #include "explain/group.h"
 #include "explain/preview.h"
 #include "explain/strayed.h"
 #include "explain/words.h"
 
-struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service) {
-    struct dns_facts dns = {.answers.result = ANSWERS_OFF};
-    if (facts->dns != NULL) {
-        facts->dns(facts->readings_context, service, &dns);
-    }
-    return dns;
-}
-
 const struct set_check *dns_find_failing_check(const struct facts *facts, uint32_t service,
                                                uint32_t region) {
     const struct set_checks *checks = dns_find_facts(facts, service).checks;
-    bool fails = checks != NULL && region < REGION_MAX &&
-                 checks->regions[region].result == SET_CHECK_FAILS &&
-                 !capacity_is_cold(facts->state, service, region);
+    bool fails = checks != NULL && readings_set_check_fails(facts->readings, facts->state, service, region);
     return fails ? &checks->regions[region] : NULL;
 }
 
 const struct spec_zone *dns_find_unsigned_zone(const struct facts *facts, uint32_t service) {
-    const struct spec_service *spec = &facts->state->spec.services[service];
-    const struct dns_facts dns = dns_find_facts(facts, service);
-    for (uint32_t z = 0; z < spec->zone_count; z++) {
-        if (dns.rehearsals[z].cannot_sign) {
-            return &spec->zones[z];
-        }
-    }
-    return NULL;
+    return facts->ignores_dns ? NULL : readings_find_unsigned_zone(facts->readings, facts->state, service);
 }
 
 uint64_t dns_seen_ttl_ms(const struct facts *facts, uint32_t service) {
@@ -95,46 +75,8 @@ json_t *dns_document_answers(const struct facts *facts, uint32_t service) {
     return object;
 }
 
-/* Returns true if the leader's last reading of a zone shows that a move couldn't change its records
- * now. A record whose value somebody else has changed is no obstacle, because a move overwrites it.
- * But a move can't write if the zone doesn't answer, or if the fence or a record is missing. */
-static bool zone_is_unchangeable(const struct target_facts *zone) {
-    bool needs_person = zone->result == TARGET_FOREIGN && zone->remedy != TARGET_REMEDY_NONE &&
-                        zone->remedy != TARGET_REMEDY_REPAIR;
-    return needs_person || zone->result == TARGET_UNREADABLE || zone->result == TARGET_IMMOVABLE;
-}
-
-enum latch_use { LATCH_USELESS, LATCH_FAULTY, LATCH_MOVES_USERS };
-
-/* Returns whether the latch could send the users to region `to` without a change of the DNS
- * records. A latch can only choose between two regions: the service's home, and the standby for
- * which the latch was set up. A faulty latch counts as none, but may have recovered since it was
- * last read. */
-static enum latch_use find_latch_use(const struct facts *facts, uint32_t service, uint32_t to) {
-    const struct spec_service *spec = &facts->state->spec.services[service];
-    struct latch_facts latch;
-    if (!spec_has_latch(spec) || (to != spec->latch.region && to != spec->home) ||
-        facts->latch == NULL) {
-        return LATCH_USELESS;
-    }
-    facts->latch(facts->readings_context, service, &latch);
-    bool works = facts_read_target(facts, service, LATCH_NAME).result == TARGET_RIGHT &&
-                 latch.write_error[0] == '\0' && latch.checks_problem[0] == '\0';
-    return !dns_latch_is_armed(&facts->state->services[service], &latch) ? LATCH_USELESS
-           : works                                                       ? LATCH_MOVES_USERS
-                                                                         : LATCH_FAULTY;
-}
-
 bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {
-    assert(service < facts->state->spec.service_count);
-    const struct spec_service *spec = &facts->state->spec.services[service];
-    for (uint32_t z = 0; z < spec->zone_count; z++) {
-        struct target_facts target = facts_read_target(facts, service, spec->zones[z].id);
-        if (zone_is_unchangeable(&target)) {
-            return find_latch_use(facts, service, to) == LATCH_MOVES_USERS;
-        }
-    }
-    return dns_find_failing_check(facts, service, to) == NULL;
+    return readings_dns_can_follow(facts->readings, facts->state, service, to);
 }
 
 bool dns_find_name_findings(const struct facts *facts, uint32_t service,
@@ -144,7 +86,7 @@ bool dns_find_name_findings(const struct facts *facts, uint32_t service,
     for (uint32_t i = 0; i < spec->services[service].record_count; i++) {
         spec_judge_record(spec, service, i, ret);
     }
-    return facts->names == NULL || facts->names(facts->readings_context, service, ret);
+    return facts->for_http || readings_add_name_findings(facts->readings, facts->state, service, ret);
 }
 
 static void append_name_warnings(const struct facts *facts, uint32_t service, json_t *warnings) {
@@ -204,7 +146,7 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
         struct target_facts target = facts_read_target(facts, preview->service, spec->zones[z].id);
         if (zone_is_unchangeable(&target)) {
             char effect[REASON_SIZE] = "The latch moves the users, and the records follow later.";
-            enum latch_use use = find_latch_use(facts, preview->service, preview->to);
+            enum latch_use use = readings_judge_latch(facts->readings, facts->state, preview->service, preview->to);
             if (use != LATCH_MOVES_USERS) {
                 (void)snprintf(
                     effect, sizeof effect,

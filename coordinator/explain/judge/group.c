@@ -46,16 +46,6 @@ const struct report *facts_current_report(const struct facts *facts, uint32_t no
     return report != NULL && report->spec_index == facts->state->spec_index ? report : NULL;
 }
 
-struct target_facts facts_read_target(const struct facts *facts, uint32_t service,
-                                      const char *zone) {
-    struct target_facts target = {.result = TARGET_NOT_READ, .words = "only the leader reads it"};
-    if (facts->target != NULL) {
-        facts->target(facts->readings_context, facts->state->spec.services[service].name, zone,
-                      &target);
-    }
-    return target;
-}
-
 bool facts_node_is_seen(const struct facts *facts, uint32_t node) {
     assert(node < NODE_MAX);
     if (text_equal(facts->state->nodes[node].name, facts->node)) {

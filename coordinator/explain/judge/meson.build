@@ -10,6 +10,7 @@ explain_judge_sources = files(
   'decision.c',
   'dns.c',
   'ending.c',
+  'facts_read.c',
   'group.c',
   'held_move.c',
   'node_file.c',

@@ -26,9 +26,7 @@ const char *operation_noun(enum execution_kind kind) {
 bool operation_say_trouble(const struct facts *facts, uint32_t service, uint32_t step,
                            char text[CONCERN_TEXT_SIZE]) {
     assert(step < ARRAY_LENGTH(facts->state->services[service].execution.steps));
-    const char *name = facts->state->services[service].name;
-    const char *trouble =
-        facts->trouble == NULL ? "" : facts->trouble(facts->readings_context, name, step);
+    const char *trouble = facts_read_step_trouble(facts, service, step);
     size_t length = strlen(trouble);
     if (length == 0) {
         return false;

@@ -94,9 +94,7 @@ static const char *find_error(const struct facts *facts, const struct service *s
      * with its move, the detail only says that the move was given up. */
     bool has_failed = (step->cause != STEP_CAUSE_UNRECORDED || step->phase == STEP_UNKNOWN) &&
                       !execution->cancelled && !execution->gave_way;
-    return has_failed               ? step->detail
-           : facts->trouble == NULL ? ""
-                                    : facts->trouble(facts->readings_context, s->name, i);
+    return has_failed ? step->detail : facts_read_step_trouble(facts, (uint32_t)(s - facts->state->services), i);
 }
 
 /* Returns for how long step `i` has delayed the move, counted from the end of the steps that it

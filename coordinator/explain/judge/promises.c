@@ -203,10 +203,7 @@ static uint64_t zone_ms(const struct facts *facts, uint32_t service, uint32_t zo
 /* Returns how long Route 53 needs to follow the latch. A new leader may be unable to read the
  * latch's health check, and then assumes the setup script's default. */
 static uint64_t latch_follows_within_ms(const struct facts *facts, uint32_t service) {
-    struct latch_facts latch = {0};
-    if (facts->latch != NULL) {
-        facts->latch(facts->readings_context, service, &latch);
-    }
+    const struct latch_facts latch = facts_read_latch(facts, service);
     return latch.follows_ms != 0 ? latch.follows_ms : LATCH_FOLLOWS_MS;
 }
 

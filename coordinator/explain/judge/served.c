@@ -9,14 +9,6 @@
 #include "explain/concern.h"
 #include "explain/words.h"
 
-struct served_facts served_find_facts(const struct facts *facts, uint32_t service) {
-    struct served_facts served = {.result = SERVED_OFF};
-    if (facts->served != NULL) {
-        facts->served(facts->readings_context, service, &served);
-    }
-    return served;
-}
-
 json_t *served_document(const struct facts *facts, uint32_t service) {
     static const struct {
         const char *word, *opening;

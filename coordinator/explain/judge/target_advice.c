@@ -118,8 +118,8 @@ void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
     const struct spec_zone *zone = of_zone ? &spec->zones[step->zone] : &spec->latch.bucket;
     enum step_cause cause = cause_of_refusal(step);
     struct target_facts target = {.result = TARGET_NOT_READ};
-    if (facts->target != NULL && of_zone) {
-        facts->target(facts->readings_context, spec->name, zone->id, &target);
+    if (of_zone) {
+        target = facts_read_target(facts, service, zone->id);
     }
     /* `was_hopeless` is true if it is useless to advise only a repair, because the repair would be
      * refused like the failed step. There are two such cases. Either the step was refused before it
@@ -162,8 +162,8 @@ void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
 bool concern_find_zone_pointing_elsewhere(const struct facts *facts, uint32_t service,
                                           struct target_facts *ret) {
     const struct spec_service *spec = &facts->state->spec.services[service];
-    for (uint32_t z = 0; z < spec->zone_count && facts->target != NULL; z++) {
-        facts->target(facts->readings_context, spec->name, spec->zones[z].id, ret);
+    for (uint32_t z = 0; z < spec->zone_count; z++) {
+        *ret = facts_read_target(facts, service, spec->zones[z].id);
         if (target_points_elsewhere(ret) || ret->is_newer) {
             return true;
         }

@@ -84,12 +84,7 @@ enum users_get users_judge(const struct facts *facts, uint32_t service, uint64_t
     if (facts_is_cut_off(facts)) {
         return judge_without_quorum(facts, service, region);
     }
-    for (enum alarm alarm = ALARM_NONE + 1; alarm < ALARM_COUNT && facts->is_paged != NULL;
-         alarm++) {
-        bool matters = (ALARM_BIT(alarm) & MAY_HARM) != 0;
-        alarms |=
-            matters && facts->is_paged(facts->paged_context, alarm, s->name) ? ALARM_BIT(alarm) : 0;
-    }
+    alarms |= facts->service_alarms[service] & MAY_HARM;
     bool is_down = outage_looks_down(facts, service, region);
     bool url_works = outage_url_works(&s->outage) || s->ruling.url_works;
     if (is_down && !url_works && !s->ruling.url_outlives_database) {

@@ -1,7 +1,7 @@
 /* Warns in the output of `noctuactl ready` of critical checks that pass, but would also pass while
- * the application is dead. The facts come from the leader's own probes (explain/check_doubt.h). */
+ * the application is dead. The facts come from the leader's own probes (readings/check_doubt.h). */
 #include "rows.h"
-#include "explain/check_doubt.h"
+#include "readings/check_doubt.h"
 #include "explain/words.h"
 
 #include <assert.h>
@@ -56,13 +56,12 @@ static void find_doubts(const struct ready *ready, uint32_t region,
     for (uint32_t c = 0; c < service->check_count; c++) {
         const struct spec_check *check = &service->checks[c];
         if (spec_check_vouches(check)) {
-            ret[c] = facts->check_doubt(facts->readings_context, ready->service, region, c);
+            ret[c] = readings_check_doubt(facts->readings, facts->state, ready->service, region, c);
             /* A check with `standby: skip` isn't probed in a standby now, but will be after a move.
              * Assume that the check will be as reliable in the standby as it is in the active
              * region (rehearsal->lost). */
             if (check->standby == STANDBY_SKIP && region != ready->rehearsal->lost) {
-                struct check_doubt active = facts->check_doubt(
-                    facts->readings_context, ready->service, ready->rehearsal->lost, c);
+                struct check_doubt active = readings_check_doubt(facts->readings, facts->state, ready->service, ready->rehearsal->lost, c);
                 ret[c].kind = active.kind == DOUBT_NONE ? DOUBT_NONE : DOUBT_NOT_PASSING;
             } else {
                 all_pass = all_pass && ret[c].kind != DOUBT_NOT_PASSING;
@@ -115,9 +114,6 @@ static void add_doubt(struct ready *ready, uint32_t check, uint32_t first,
 void ready_add_check_answers(struct ready *ready) {
     const struct spec *spec = &ready->facts->state->spec;
     struct check_doubt doubts[REGION_MAX][CHECK_MAX] = {0};
-    if (ready->facts->check_doubt == NULL) {
-        return;
-    }
     for (uint32_t r = 0; r < spec->region_count; r++) {
         find_doubts(ready, r, doubts[r]);
     }

@@ -232,7 +232,7 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
     }
     /* A zone that can't sign closes a gate only while the active region serves. */
     struct facts without_dns = *facts;
-    without_dns.dns = NULL;
+    without_dns.ignores_dns = true;
     return preview_move(&without_dns, service, EXECUTION_FAILOVER, to, 0, ret);
 }
 

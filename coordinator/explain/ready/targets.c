@@ -126,11 +126,10 @@ static void add_latch_rights(struct ready *ready, const struct latch_facts *latc
  * accepting changes to the records. */
 void ready_add_latch(struct ready *ready) {
     const struct facts *facts = ready->facts;
-    struct latch_facts latch;
-    if (!spec_has_latch(&facts->state->spec.services[ready->service]) || facts->latch == NULL) {
+    if (!spec_has_latch(&facts->state->spec.services[ready->service]) || !readings_are_leaders(facts->readings)) {
         return;
     }
-    facts->latch(facts->readings_context, ready->service, &latch);
+    const struct latch_facts latch = facts_read_latch(facts, ready->service);
     add_target(ready, LATCH_NAME, "its word, fence");
     add_latch_rights(ready, &latch);
     if (latch.checks_ms == 0) {

@@ -24,11 +24,10 @@ static uint32_t read_targets(const struct sim *sim, const struct facts *facts, u
     uint64_t healed_ms = (sim->now_us - sim->healed_us) / SIM_MS;
     uint32_t found = DUE;
     uint32_t count =
-        facts->target == NULL ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
+        !readings_are_leaders(facts->readings) ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
     for (uint32_t i = 0; i < count && found != MEDDLED_WITH; i++) {
-        struct target_facts target;
         const char *zone = i < spec->zone_count ? spec->zones[i].id : NULL; /* or of the set */
-        facts->target(facts->readings_context, spec->name, zone, &target);
+        const struct target_facts target = facts_read_target(facts, s, zone);
         bool old = target.result == TARGET_NOT_READ || facts->now_ms - target.read_ms > healed_ms;
         bool is_wrong = target.result == TARGET_FOREIGN || target.result == TARGET_ELSEWHERE;
         found = is_wrong ? MEDDLED_WITH : old ? NOT_READ : found;
@@ -86,9 +85,8 @@ static void name_open_step(const struct facts *facts, uint32_t s, struct standin
     const struct execution *execution = &service->execution;
     for (uint32_t i = 0; execution_is_open(execution) && i < execution->step_count; i++) {
         if (!step_is_ended(execution->steps[i].phase)) {
-            const char *trouble = facts->trouble(facts->readings_context, service->name, i);
             (void)TEXT_COPY(ret->step, execution->steps[i].name);
-            (void)TEXT_COPY(ret->trouble, trouble == NULL ? "" : trouble);
+            (void)TEXT_COPY(ret->trouble, facts_read_step_trouble(facts, s, i));
             return;
         }
     }

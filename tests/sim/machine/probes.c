@@ -110,7 +110,7 @@ static void on_result(void *context) {
         world_probed(engine->node, &check->target, probe->code, probe->start_us);
         probe_debounce_feed(&check->debounce, &result);
         form_opinion(engine, check->target.service, check->target.region);
-        struct probe_check_view view = {&check->target, &check->debounce};
+        struct probe_check_view view = {&check->target, &check->debounce, {DOUBT_NONE, 0}};
         engine->options.on_result(engine->options.context, &view);
     }
     free(probe);
@@ -125,7 +125,7 @@ void probe_engine_feed(struct probe_engine *engine, uint32_t service, uint32_t r
             world_fed(engine->node, &at->target, result);
             probe_debounce_feed(&at->debounce, result);
             form_opinion(engine, service, region);
-            struct probe_check_view view = {&at->target, &at->debounce};
+            struct probe_check_view view = {&at->target, &at->debounce, {DOUBT_NONE, 0}};
             engine->options.on_result(engine->options.context, &view);
             return;
         }
@@ -232,21 +232,11 @@ bool probe_engine_opinion(const struct probe_engine *engine, uint32_t service, u
     return false;
 }
 
-/* The simulated checks have no answers to examine: they ask the application itself. */
-struct check_doubt probe_engine_doubt(const struct probe_engine *engine, uint32_t service,
-                                      uint32_t region, const char *check) {
-    (void)engine;
-    (void)service;
-    (void)region;
-    (void)check;
-    return (struct check_doubt){DOUBT_NONE, 0};
-}
-
 void probe_engine_each(const struct probe_engine *engine,
                        void (*visit)(void *context, const struct probe_check_view *check),
                        void *context) {
     for (uint32_t i = 0; i < engine->count; i++) {
-        struct probe_check_view view = {&engine->checks[i].target, &engine->checks[i].debounce};
+        struct probe_check_view view = {&engine->checks[i].target, &engine->checks[i].debounce, {DOUBT_NONE, 0}};
         visit(context, &view);
     }
 }

@@ -72,53 +72,20 @@ TEST(test_a_long_message_still_names_the_command, SHOWN) {
     assert_true(text_ends_with(own_words(group.state, NONE_INDEX, message, "C", text), " [see C]"));
 }
 
-static const char *trouble(const void *context, const char *service, uint32_t step) {
-    (void)context, (void)service, (void)step;
-    return FOREIGN;
-}
-
-static const char *run_trouble(const void *context, uint64_t number) {
-    (void)context, (void)number;
-    return FOREIGN;
-}
-
-static void target(const void *context, const char *service, const char *zone,
-                   struct target_facts *ret) {
-    (void)context, (void)service, (void)zone;
-    *ret = (struct target_facts){.result = TARGET_FOREIGN, .words = FOREIGN, .ttl = FOREIGN};
-}
-
-static bool copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
-                   struct copies_facts *ret) {
-    (void)context, (void)service, (void)capacity, (void)region;
-    *ret = (struct copies_facts){.words = FOREIGN, .caution = FOREIGN, .manager = MARK, .ready = 3};
-    return true;
-}
-
-static void latch(const void *context, uint32_t service, struct latch_facts *ret) {
-    (void)context, (void)service;
-    *ret = (struct latch_facts){
-        .write_error = FOREIGN, .checks_problem = FOREIGN, .checks_error = FOREIGN};
-}
-
-static void dns(const void *context, uint32_t service, struct dns_facts *ret) {
-    static const struct set_checks checks = {.regions = {{SET_CHECK_FAILS, FOREIGN}}};
-    (void)context, (void)service;
-    *ret = (struct dns_facts){.checks = &checks,
-                              .answers = {.values = MARK, .words = FOREIGN},
-                              .rehearsals = {{.result = REHEARSAL_FAILS, .words = FOREIGN}},
-                              .way = {.result = WAY_PAST, .words = FOREIGN}};
-}
-
-static void served(const void *context, uint32_t service, struct served_facts *ret) {
-    (void)context, (void)service;
-    *ret = (struct served_facts){.words = FOREIGN};
-}
-
-static void backup(const void *context, uint32_t service, uint32_t index,
-                   struct backup_facts *ret) {
-    (void)context, (void)service, (void)index;
-    *ret = (struct backup_facts){.selector = MARK, .key = MARK, .trouble = FOREIGN};
+static void read_foreign_texts(struct facts *facts) {
+    group.state->spec.services[0].records[0].routing = ROUTING_WEIGHTED;
+    scene_trouble_steps(facts, 0, FOREIGN);
+    scene_trouble_run(facts, 7, FOREIGN);
+    scene_read_targets(facts, (struct target_facts){.result = TARGET_FOREIGN, .words = FOREIGN, .ttl = FOREIGN});
+    scene_read_copies(facts, 0, 0, (struct copies_facts){.known = true, .words = FOREIGN, .caution = FOREIGN, .manager = MARK, .ready = 3});
+    scene_read_latch(facts, (struct latch_facts){.write_error = FOREIGN, .checks_problem = FOREIGN, .checks_error = FOREIGN});
+    scene_read_answers(facts, (struct dns_answers){.result = ANSWERS_UNVERIFIED, .values = MARK, .words = FOREIGN});
+    scene_read_served(facts, (struct served_facts){.result = SERVED_NO, .words = FOREIGN});
+    scene_read_backup(facts, (struct backup_facts){.selector = MARK, .key = MARK, .trouble = FOREIGN});
+    struct service_row *row = scene_row(facts);
+    row->dns.checks.regions[0] = (struct set_check){SET_CHECK_FAILS, FOREIGN};
+    row->zones[0].rehearsal = (struct zone_rehearsal){.result = REHEARSAL_FAILS, .words = FOREIGN};
+    row->of_spec.way = (struct public_way){.result = WAY_PAST, .words = FOREIGN};
 }
 
 static void expect_withheld(const char *text) {
@@ -129,25 +96,16 @@ TEST(test_every_reading_is_reduced, SHOWN) {
     struct facts full;
     struct open_facts open;
     scene_facts(&group, LEADER_PLACE, &full);
-    full.trouble = trouble, full.run_trouble = run_trouble, full.target = target;
-    full.copies = copies, full.latch = latch, full.dns = dns, full.served = served;
-    full.backup = backup;
+    read_foreign_texts(&full);
     const struct facts *facts = open_facts_init(&open, &full);
-    const void *context = facts->readings_context;
-    struct target_facts t = {0};
-    struct copies_facts c = {0};
-    struct latch_facts l;
-    struct dns_facts d;
-    struct served_facts s;
-    struct backup_facts b = {0};
-    facts->target(context, "nocturnal", "Z1", &t);
-    assert_true(facts->copies(context, 0, 0, 0, &c));
-    facts->latch(context, 0, &l);
-    facts->dns(context, 0, &d);
-    facts->served(context, 0, &s);
-    facts->backup(context, 0, 0, &b);
-    const char *const texts[] = {facts->trouble(context, "nocturnal", 0),
-                                 facts->run_trouble(context, 7),
+    const struct target_facts t = facts_read_target(facts, 0, "Z1");
+    const struct copies_facts c = facts_read_copies(facts, 0, 0, 0);
+    const struct latch_facts l = facts_read_latch(facts, 0);
+    const struct dns_facts d = dns_find_facts(facts, 0);
+    const struct served_facts s = served_find_facts(facts, 0);
+    const struct backup_facts b = facts_read_backup(facts, 0, 0);
+    const char *const texts[] = {facts_read_step_trouble(facts, 0, 0),
+                                 facts_read_run_trouble(facts, 7),
                                  t.words,
                                  t.ttl,
                                  c.words,
@@ -200,19 +158,11 @@ TEST(test_the_cause_of_a_halt_is_shown, SHOWN) {
     expect_text("detail", "a fence of a later incarnation was read");
 }
 
-static void no_backup(const void *context, uint32_t service, uint32_t index,
-                      struct backup_facts *ret) {
-    (void)context, (void)service, (void)index;
-    *ret = (struct backup_facts){.key = "", .trouble = ""};
-}
-
 TEST(test_a_missing_backup_has_no_key, SHOWN) {
-    const struct facts full = {.state = group.state, .backup = no_backup};
+    const struct facts full = {.state = group.state, .readings = &readings_none};
     struct open_facts open;
-    struct backup_facts found = {0};
     const struct facts *facts = open_facts_init(&open, &full);
-    facts->backup(facts->readings_context, 0, 0, &found);
-    assert_string_equal(found.key, "");
+    assert_string_equal(facts_read_backup(facts, 0, 0).key, "");
     open_facts_finish(&open);
 }
 

@@ -136,11 +136,6 @@ static struct run *fail_a_program(enum run_phase phase) {
     return run;
 }
 
-static const char *last_line(const void *context, uint64_t number) {
-    (void)context, (void)number;
-    return "running: " OUTPUT;
-}
-
 /* Takes the document over. */
 static void expect_withheld(json_t *made) {
     char *text = json_dumps(made, 0);
@@ -157,7 +152,7 @@ TEST(test_output_and_arguments_are_withheld, SHOWN) {
         group.state->run_count = 0;
         (void)fail_a_program(phases[i]);
         scene_facts(&group, LEADER_PLACE, &facts);
-        facts.run_trouble = last_line;
+        scene_trouble_run(&facts, 7, "running: " OUTPUT);
         keep(document_status(&facts));
         assert_non_null(strstr(json_string_value(at("concerns.0.text")), OUTPUT));
         expect_withheld(document_status_for_http(&facts));

@@ -503,12 +503,14 @@ static void open_executor(struct scene *scene, bool adopted) {
     scene->entropy_state = 88172645463325252;
     scene->driver.ops = &played_ops;
     scene->proposer = (struct proposer){propose, state_of, scene};
+    scene->readings = readings_create();
     scene->executor = executor_create(&(struct executor_options){
         .loop = &scene->loop,
         .clock = &scene->clock,
         .entropy = &scene->entropy,
         .drivers = SCENE_DRIVERS(scene),
         .proposer = scene->proposer,
+        .readings = scene->readings,
         .tick_proposed_ms = tick_proposed_ms,
         .lease_wait_ms = lease_wait_ms,
         .judge_lowering = judge_lowering,
@@ -564,6 +566,7 @@ void scene_close(struct scene *scene) {
     (void)uv_run(&scene->loop, UV_RUN_DEFAULT);
     assert_true(scene->closed);
     assert_int_equal(uv_loop_close(&scene->loop), 0);
+    readings_destroy(scene->readings);
     group_close(&scene->group);
 }
 
@@ -600,4 +603,14 @@ void scene_begin_poller(struct scene *scene, struct poller *poller) {
 void scene_end_poller(struct scene *scene, struct poller *poller) {
     (void)uv_run(&scene->loop, UV_RUN_NOWAIT); /* its timer closes */
     poller_destroy(poller);
+}
+
+const char *scene_trouble(const struct scene *scene, const char *service, uint32_t step) {
+    const struct state *state = scene->group.state;
+    return readings_step_trouble(scene->readings, state, state_find_service(state, service), step);
+}
+
+const struct service_row *scene_find_row(const struct scene *scene, const char *service) {
+    const struct state *state = scene->group.state;
+    return readings_find_row(scene->readings, state, state_find_service(state, service));
 }

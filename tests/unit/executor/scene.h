@@ -13,6 +13,7 @@
 #include "executor/executor.h"
 #include "poller/poller.h"
 #include "group.h"
+#include "readings/table.h"
 
 #define SCENE_TARGET_MAX (SERVICE_MAX * ZONE_MAX)
 #define SCENE_CHANGE_MAX 1024
@@ -75,6 +76,7 @@ struct scene {
     uint64_t tick_proposed_ms;
     uint64_t lease_wait_ms;
     enum lowering_verdict lowering;
+    struct readings *readings;
     bool allows_all; /* the leader's ruling allows every step, whatever its rule would say */
 
     struct played_target targets[SCENE_TARGET_MAX];
@@ -156,5 +158,10 @@ struct played_target *scene_target(struct scene *scene, const char *service, con
 void scene_begin_poller(struct scene *scene, struct poller *poller);
 /* Frees a poller that has been closed. */
 void scene_end_poller(struct scene *scene, struct poller *poller);
+
+/* Returns what the table of readings says about a step of the service with this name. */
+const char *scene_trouble(const struct scene *scene, const char *service, uint32_t step);
+/* Returns the row of the service with this name in the table of readings. */
+const struct service_row *scene_find_row(const struct scene *scene, const char *service);
 
 #endif

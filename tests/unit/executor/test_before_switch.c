@@ -2,6 +2,7 @@
 #include "driver/capacity.h"
 #include "executor/runs.h"
 #include "play.h"
+#include "readings/table.h"
 
 static struct {
     struct group *group;
@@ -60,6 +61,8 @@ static void on_closed(void *context) {
     (void)context;
 }
 
+static struct readings readings;
+
 static int setup_leader(void **state) {
     static const struct clock clock = {.boottime_ms = stopwatch_ms, .wall_ms = wall_ms};
     static const struct capacity_ops capacity = {.act = act_silently};
@@ -68,10 +71,11 @@ static int setup_leader(void **state) {
     const struct runs_options options = {.loop = &leader.loop,
                                          .clock = &clock,
                                          .drivers = {[KIND_KUBERNETES] = &cluster},
-                                         .report = report_of,
+                                         .readings = &readings, .report = report_of,
                                          .proposer = {.propose = commit, .state = state_now}};
     *state = leader.group = play_open(WITH_RUNBOOK);
     assert_int_equal(uv_loop_init(&leader.loop), 0);
+    readings_forget(&readings);
     leader.runs = runs_create(&options);
     return 0;
 }
@@ -115,7 +119,7 @@ TEST(test_the_time_out_stands_still_under_a_pause, LEADING) {
     look_after(2 * RUN_START_WITHIN_MS);
     assert_int_equal(run->phase, RUN_OPEN);
     assert_int_equal(run->steps[1].phase, RUN_STEP_WAITING);
-    assert_non_null(strstr(runs_trouble(leader.runs, run->number), "pause"));
+    assert_non_null(strstr(readings_run_trouble(&readings, run->number), "pause"));
     play_lift(group, OVERRIDE_PAUSE, "");
     group_report(group, EVERYBODY, all_up);
     look_after(0);
@@ -158,7 +162,7 @@ static const struct run *go_back_while_the_program_runs(struct group *group) {
     const struct run *run = play_begin_run(group);
     look_after(5000);
     assert_int_equal(run->steps[0].phase, RUN_STEP_WAITING);
-    assert_non_null(strstr(runs_trouble(leader.runs, run->number), "stopped program"));
+    assert_non_null(strstr(readings_run_trouble(&readings, run->number), "stopped program"));
     return run;
 }
 

@@ -362,7 +362,7 @@ TEST(test_what_is_forbidden_is_asked_for_seldom, SCALED) {
     begin_failover(scene);
     play_api(scene, 600000, &stuck, DRIVER_REPLY_REFUSED);
     assert_in_range(scene_step(scene, 0, SCALE)->attempts, 10, 30);
-    assert_string_equal(executor_trouble(scene->executor, "nocturnal", SCALE), "forbidden");
+    assert_string_equal(scene_trouble(scene, "nocturnal", SCALE), "forbidden");
 }
 
 /* The west runs nothing, and no check looks at it. */
@@ -393,7 +393,7 @@ TEST(test_a_cold_standby_is_waited_for_until_its_checks_pass, SCALED) {
     begin_cold_failover(scene);
     play_api(scene, 5000, &all_ready, DRIVER_REPLY_ACCEPTED);
     assert_int_equal(scene_step(scene, 0, SCALE)->phase, STEP_DONE);
-    assert_string_equal(executor_trouble(scene->executor, "nocturnal", CAPACITY),
+    assert_string_equal(scene_trouble(scene, "nocturnal", CAPACITY),
                         "the checks of us-west-2 don't pass yet");
     survivors_see(scene, WEST, OPINION_UP);
     play_api(scene, 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
@@ -415,7 +415,7 @@ TEST(test_a_cold_standby_takes_over_late_from_a_dead_region, SCALED) {
 
 static void expect_peak(struct scene *scene, const struct capacity_seen *seen, uint32_t peak) {
     const struct poller_options options = {
-        .loop = &scene->loop,
+        .loop = &scene->loop, .readings = scene->readings,
         .clock = &scene->clock,
         .proposer = scene->proposer,
         .every_ms = 60000,

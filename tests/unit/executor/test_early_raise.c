@@ -4,6 +4,7 @@
 #include "core/early_raise.h"
 #include "http/client.h"
 #include "play.h"
+#include "readings/table.h"
 
 #define REQUEST_COUNT (SERVICE_MAX * CAPACITY_MAX)
 
@@ -35,6 +36,12 @@ static uint64_t tell_time(void *context) {
     return now_ms;
 }
 
+static struct readings readings;
+
+static const char *trouble_in_west(void) {
+    return readings_copies(&readings, committed, 0, 0, WEST).words;
+}
+
 /* Returns a group whose west is to be raised, and starts a raiser that leads. */
 static struct group *begin(void) {
     static const struct capacity_ops capacity_ops = {.act = keep_request};
@@ -43,7 +50,7 @@ static struct group *begin(void) {
     static const struct clock clock = {tell_time, tell_time, NULL};
     struct group *group = play_open(WITH_COPIES);
     struct spec_service *spec = &group->state->spec.services[0];
-    struct poller_options options = {.clock = &clock, .proposer.state = tell_state};
+    struct poller_options options = {.clock = &clock, .readings = &readings, .proposer.state = tell_state};
     options.drivers[spec->capacity[0].kind] = &driver;
     spec->policy.prepare = PREPARE_SUSPECTED;
     spec->capacity[0].has_standby = true;
@@ -52,6 +59,8 @@ static struct group *begin(void) {
     assert_false(play_lead(group, 5));
     committed = group->state;
     assert_int_equal(early_raise_regions(committed, 0), BIT(WEST));
+    readings_forget(&readings);
+    service_row_copies(readings_row(&readings, committed, 0), 0, WEST)->facts.read_ms = 1;
     raiser = early_raiser_create(&options);
     poller_begin(POLLER(raiser), &(struct poller_schedule){.pace = POLL_WITH_REPORT});
     poller_lead(POLLER(raiser), true, 1);
@@ -85,10 +94,10 @@ TEST(test_a_refused_request_is_repeated_ever_more_seldom, NULL, end) {
         count += answer(DRIVER_REPLY_REFUSED);
     }
     assert_in_range(count, 10, 20);
-    assert_string_equal(early_raiser_trouble(raiser, 0, 0, WEST), "the early raise failed: no");
+    assert_string_equal(trouble_in_west(), "the early raise failed: no");
     now_ms += 30000;
     assert_int_equal(answer(DRIVER_REPLY_ACCEPTED), 1);
-    assert_string_equal(early_raiser_trouble(raiser, 0, 0, WEST), "");
+    assert_string_equal(trouble_in_west(), "");
     now_ms += 30000;
     assert_int_equal(answer(DRIVER_REPLY_ACCEPTED), 0);
 }

@@ -8,6 +8,7 @@
 #include "executor/executor.h"
 #include "executor/leader.h"
 #include "group.h"
+#include "readings/table.h"
 
 #define WAIT_MS 10000
 #define PROPOSE_MAX 100 /* nothing here needs as many */
@@ -167,12 +168,14 @@ static bool has_proposed_4(const struct scene *scene) {
 }
 
 static struct executor *executor_of(struct scene *scene) {
+    static struct readings readings;
     struct executor_options options = {
         .loop = &scene->loop,
         .clock = &clock_system,
         .entropy = &entropy_system,
         .drivers = {&scene->driver},
         .proposer = {play_propose, play_state, scene},
+        .readings = &readings,
         .tick_proposed_ms = no_tick,
         .context = scene,
     };

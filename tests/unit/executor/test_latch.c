@@ -145,7 +145,7 @@ static void inspect(struct scene *scene, struct inspection *ret_zone,
                     struct inspection *ret_latch) {
     struct looking looking = {.scene = scene};
     const struct poller_options options = {
-        .loop = &scene->loop,
+        .loop = &scene->loop, .readings = scene->readings,
         .clock = &scene->clock,
         .proposer = {.state = state_of, .context = &looking},
         .every_ms = 60000,
@@ -160,8 +160,8 @@ static void inspect(struct scene *scene, struct inspection *ret_zone,
             reads++;
         }
     }
-    *ret_zone = *inspector_find(looking.inspector, "nocturnal", "Z1");
-    *ret_latch = *inspector_find(looking.inspector, "nocturnal", LATCH_NAME);
+    *ret_zone = scene_find_row(scene, "nocturnal")->zones[0].target;
+    *ret_latch = scene_find_row(scene, "nocturnal")->latch_object;
     poller_close(POLLER(looking.inspector));
     scene_end_poller(scene, POLLER(looking.inspector));
 }
@@ -186,7 +186,7 @@ TEST(test_a_silent_bucket_is_asked_once_in_a_round, setup_two_buckets, teardown_
     struct scene *scene = *state;
     struct looking looking = {.scene = scene};
     const struct poller_options options = {
-        .loop = &scene->loop,
+        .loop = &scene->loop, .readings = scene->readings,
         .clock = &scene->clock,
         .proposer = {.state = state_of, .context = &looking},
         .every_ms = 60000,
@@ -194,7 +194,7 @@ TEST(test_a_silent_bucket_is_asked_once_in_a_round, setup_two_buckets, teardown_
     };
     looking.inspector = inspector_create(&options, NULL);
     scene_begin_poller(scene, POLLER(looking.inspector));
-    while (inspector_find(looking.inspector, "mail", LATCH_NAME) == NULL) {
+    while (scene_find_row(scene, "mail")->latch_object.facts.result == TARGET_NOT_READ) {
         (void)uv_run(&scene->loop, UV_RUN_ONCE);
         struct played_request *read = scene->request_count > 0 ? scene_read(scene) : NULL;
         if (read != NULL && read->target == latch_of(scene)) {
@@ -203,9 +203,9 @@ TEST(test_a_silent_bucket_is_asked_once_in_a_round, setup_two_buckets, teardown_
             scene_answer(scene, read);
         }
     }
-    struct inspection shop = *inspector_find(looking.inspector, "shop", LATCH_NAME);
-    struct inspection blog = *inspector_find(looking.inspector, "blog", LATCH_NAME);
-    struct inspection mail = *inspector_find(looking.inspector, "mail", LATCH_NAME);
+    struct inspection shop = scene_find_row(scene, "shop")->latch_object;
+    struct inspection blog = scene_find_row(scene, "blog")->latch_object;
+    struct inspection mail = scene_find_row(scene, "mail")->latch_object;
     poller_close(POLLER(looking.inspector));
     scene_end_poller(scene, POLLER(looking.inspector));
     assert_int_equal(shop.facts.result, TARGET_UNREADABLE);

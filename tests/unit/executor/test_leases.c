@@ -138,7 +138,7 @@ TEST(test_the_step) {
     scene_turn(&scene);
     scene_commit(&scene, COMMAND_INTENT);
     assert_true(scene_is_quiet(&scene));
-    assert_string_equal(executor_trouble(scene.executor, "nocturnal", 0),
+    assert_string_equal(scene_trouble(&scene, "nocturnal", 0),
                         "us-east-1 may hold its lease for another 5s");
     pass_back_off(&scene);
     assert_true(scene_is_quiet(&scene));

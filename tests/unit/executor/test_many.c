@@ -46,9 +46,8 @@ TEST(test_troubles_are_each_ones_own) {
     scene_settle(&scene, 30);
     assert_int_equal(scene.group.state->services[1].execution.result, RESULT_DONE);
     assert_int_equal(scene_step(&scene, 0, DNS)->phase, STEP_WAITING);
-    assert_string_equal(executor_trouble(scene.executor, "nocturnal", DNS), "nobody answers");
-    assert_string_equal(executor_trouble(scene.executor, "reports", DNS), "");
-    assert_string_equal(executor_trouble(scene.executor, "nobody", DNS), "");
+    assert_string_equal(scene_trouble(&scene, "nocturnal", DNS), "nobody answers");
+    assert_string_equal(scene_trouble(&scene, "reports", DNS), "");
     scene_close(&scene);
 }
 

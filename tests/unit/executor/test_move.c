@@ -349,7 +349,7 @@ TEST(test_a_pause_acts_between_steps, PLAYED) {
     scene_tell(scene, intent, ERROR_OK);
     pass_back_off(scene);
     assert_true(scene_is_quiet(scene));
-    assert_non_null(strstr(executor_trouble(scene->executor, "nocturnal", DNS), "pause"));
+    assert_non_null(strstr(scene_trouble(scene, "nocturnal", DNS), "pause"));
     struct command *resume = group_new(COMMAND_OVERRIDE_END);
     resume->override.kind = OVERRIDE_PAUSE;
     (void)TEXT_COPY(resume->override.service, "nocturnal");
@@ -370,7 +370,7 @@ TEST(test_an_entry_that_comes_too_late_leaves_the_targets_error, PLAYED) {
     scene_apply(scene, intent);
     assert_int_equal(intent->answer, CORE_NOT_OPEN);
     scene_tell(scene, intent, ERROR_OK);
-    assert_string_equal(executor_trouble(scene->executor, "nocturnal", DNS), "AccessDenied");
+    assert_string_equal(scene_trouble(scene, "nocturnal", DNS), "AccessDenied");
 }
 
 TEST(test_what_was_sent_goes_on_during_a_pause, PLAYED) {

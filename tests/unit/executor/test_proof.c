@@ -33,7 +33,7 @@ TEST(test_lost_reply_touch_accepted_done, PLAYED) {
     assert_string_equal(scene_proposal(scene, COMMAND_ACCEPTED)->command.step.change_id, "C1");
     scene_commit(scene, COMMAND_ACCEPTED);
     pass_wait(scene);
-    assert_string_equal(executor_trouble(scene->executor, "nocturnal", DNS), "");
+    assert_string_equal(scene_trouble(scene, "nocturnal", DNS), "");
     assert_string_equal(scene_read(scene)->change_id, "C1");
     scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
@@ -416,7 +416,7 @@ TEST(test_a_debt_waits_for_a_dead_provider, PLAYED) {
     the_target(scene)->dead = true;
     scene_settle(scene, 20);
     assert_int_equal(scene_step(scene, 0, 0)->phase, STEP_WAITING);
-    assert_string_equal(executor_trouble(scene->executor, "nocturnal", 0), "nobody answers");
+    assert_string_equal(scene_trouble(scene, "nocturnal", 0), "nobody answers");
     the_target(scene)->dead = false;
     scene_settle(scene, 80);
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);

@@ -44,7 +44,7 @@ static void assert_waits_for_the_west(struct scene *scene) {
     uint32_t sends = scene->sends;
     scene_settle(scene, 100);
     assert_int_equal(scene->sends, sends);
-    assert_string_equal(executor_trouble(scene->executor, "nocturnal", DNS),
+    assert_string_equal(scene_trouble(scene, "nocturnal", DNS),
                         "the records point to north, and stay there while us-west-2 is down");
 }
 

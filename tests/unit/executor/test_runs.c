@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "executor_test.h"
+#include "readings/table.h"
 
 struct site {
     uv_tcp_t socket, peer;
@@ -64,6 +65,8 @@ static void on_closed(void *context) {
     leading->closed = true;
 }
 
+static struct readings readings;
+
 /* The node ends, and its replica is gone before the last answer is. */
 TEST(test_ends_while_it_asks) {
     static struct leading leading;
@@ -72,7 +75,7 @@ TEST(test_ends_while_it_asks) {
     assert_int_equal(uv_loop_init(&leading.loop), 0);
     add_run(leading.group.state, listen_on(&leading));
     struct runs_options options = {.loop = &leading.loop,
-                                   .clock = &clock_system,
+                                   .clock = &clock_system, .readings = &readings,
                                    .proposer = {.state = state_now, .context = &leading}};
     leading.runs = runs_create(&options);
     runs_lead(leading.runs, true, 1);
@@ -90,13 +93,6 @@ TEST(test_ends_while_it_asks) {
 }
 
 static bool step_is_done;
-static enum answers_result dns_result;
-
-static enum answers_result dns_answers(void *context, uint32_t service) {
-    (void)context;
-    assert_int_equal(service, 0);
-    return dns_result;
-}
 
 static void on_proposal(void *context, const struct command *command, propose_cb on_done,
                         void *done_context) {
@@ -124,14 +120,16 @@ static bool ends_latched_move(uint64_t ago_ms, enum answers_result answers) {
     assert_int_equal(uv_loop_init(&leading.loop), 0);
     struct runs_options options = {
         .loop = &leading.loop,
-        .clock = &clock_system,
-        .dns_answers = dns_answers,
+        .clock = &clock_system, .readings = &readings,
         .proposer = {.propose = on_proposal, .state = state_now, .context = &leading}};
     leading.runs = runs_create(&options);
     step_is_done = false;
-    dns_result = answers;
+    readings_forget(&readings);
+    readings.asks_name_servers[KIND_ROUTE53] = answers != ANSWERS_OFF;
+    readings_row(&readings, state, 0)->dns = (struct dns_reading){.spec_index = state->spec_index,
+        .moment = dns_moment_of(&state->services[0]), .answers.result = answers};
     runs_lead(leading.runs, true, 1);
-    while (runs_trouble(leading.runs, state->runs[0].number)[0] == '\0' && !step_is_done) {
+    while (readings_run_trouble(&readings, state->runs[0].number)[0] == '\0' && !step_is_done) {
         (void)uv_run(&leading.loop, UV_RUN_ONCE);
     }
     runs_close(leading.runs, on_closed, &leading);

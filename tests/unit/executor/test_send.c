@@ -201,7 +201,7 @@ TEST(test_any_other_reply_is_read_for) {
         }
         scene_reply(&scene, sent, rows[i].reply, "in the target's words");
         assert_true(scene_is_quiet(&scene));
-        assert_string_equal(executor_trouble(scene.executor, "nocturnal", DNS),
+        assert_string_equal(scene_trouble(&scene, "nocturnal", DNS),
                             "in the target's words");
         assert_int_equal(scene_step(&scene, 0, DNS)->phase, STEP_ATTEMPTED);
         scene_pass_ms(&scene, 49);
@@ -247,8 +247,8 @@ TEST(test_failing_reads_back_off, PLAYED) {
         bound_ms = bound_ms * 2 < 8000 ? bound_ms * 2 : 8000;
     }
     assert_true(at_the_bound < 7); /* jitter */
-    assert_string_equal(executor_trouble(scene->executor, "nocturnal", DNS), "503");
-    assert_string_equal(executor_trouble(scene->executor, "nocturnal", SWITCH), "");
+    assert_string_equal(scene_trouble(scene, "nocturnal", DNS), "503");
+    assert_string_equal(scene_trouble(scene, "nocturnal", SWITCH), "");
     /* What went well starts it afresh. */
     scene_answer(scene, scene_read(scene));
     scene_commit(scene, COMMAND_INTENT);
@@ -267,7 +267,7 @@ TEST(test_a_targets_words_are_made_clean, PLAYED) {
                    filling);
     bring_to_sent(scene);
     scene_reply(scene, scene_send(scene), DRIVER_REPLY_REFUSED, words);
-    const char *trouble = executor_trouble(scene->executor, "nocturnal", DNS);
+    const char *trouble = scene_trouble(scene, "nocturnal", DNS);
     assert_int_equal(strlen(trouble), 253); /* but for the half character at the end */
     assert_true(text_is_utf8(trouble, strlen(trouble)));
     /* Foreign change: the refusal's words end up in the outcome. */

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "explain/backups.h"
 #include "explain/concerns.h"
+#include "readings/backup_times.h"
 #include "shown.h"
 #include "config/schedule_text.h"
 #include "config/time_zone.h"
@@ -16,12 +17,6 @@
 #define MIB (UINT64_C(1) << 20)
 
 static struct backup_facts listed;
-
-static void tell_backup(const void *context, uint32_t service, uint32_t backup,
-                        struct backup_facts *ret) {
-    (void)context, (void)service, (void)backup;
-    *ret = listed;
-}
 
 static struct facts look(void) {
     struct spec_service *service = &group.state->spec.services[0];
@@ -35,7 +30,7 @@ static struct facts look(void) {
                                                .prefix = "db/"};
     group.input.term_start_ms = 1;
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.backup = tell_backup;
+    scene_read_backup(&facts, listed);
     return facts;
 }
 
@@ -158,10 +153,12 @@ TEST(test_the_alarms_name_the_schedule_and_the_least_size, SHOWN) {
     assert_true(schedule_parse("mon-fri 03:00", &spec->schedule));
     list(48 * 60 * MINUTE, MIB);
     listed.made_wall_ms = utc_ms("2027-03-12 03:10");
+    scene_read_backup(&facts, listed);
     backup_judge(&facts, 0, 0, &verdict);
     assert_false(verdict.is_late || verdict.is_small);
     listed.made_wall_ms = utc_ms("2027-03-10 03:10");
     listed.size_bytes--;
+    scene_read_backup(&facts, listed);
     backup_judge(&facts, 0, 0, &verdict);
     assert_true(verdict.is_late && verdict.is_small);
     assert_non_null(
@@ -183,6 +180,7 @@ TEST(test_of_all_doubts_only_emptied_backups_page, SHOWN) {
         listed.doubt = doubt;
         listed.larger_size_bytes = 8 * MIB;
         (void)TEXT_COPY(listed.selector, "suffix: .tar");
+        scene_read_backup(&facts, listed);
         backup_judge(&facts, 0, 0, &verdict);
         json_t *warning = backup_warning(&verdict);
         assert_non_null(strstr(json_string_value(warning), words[doubt]));

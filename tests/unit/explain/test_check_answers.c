@@ -9,17 +9,10 @@
 #include "shown.h"
 
 static const struct check_doubt sound = {DOUBT_NONE, 200}, redirect = {DOUBT_REDIRECT, 301};
-static struct check_doubt doubts[REGION_MAX][CHECK_MAX];
-
-static struct check_doubt find_doubt(const void *context, uint32_t service, uint32_t region,
-                                     uint32_t check) {
-    (void)context;
-    (void)service;
-    return doubts[region][check];
-}
+static struct check_doubt doubts[CHECK_MAX][REGION_MAX];
 
 static void set_doubt(uint32_t check, struct check_doubt doubt) {
-    doubts[EAST][check] = doubts[WEST][check] = doubt;
+    doubts[check][EAST] = doubts[check][WEST] = doubt;
 }
 
 /* Gives the service a second critical check, which is sound. */
@@ -40,7 +33,7 @@ static const char *warnings(void) {
     bool ready;
     assert_non_null(preview);
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.check_doubt = find_doubt;
+    memcpy(scene_row(&facts)->of_spec.check_doubts, doubts, sizeof doubts);
     assert_int_equal(document_ready_move(&facts, 0, WEST, preview), CORE_OK);
     keep(document_ready(&facts, preview, &ready));
     free(preview);
@@ -62,7 +55,7 @@ TEST(regions_with_the_same_doubt_share_a_row, SHOWN) {
     set_doubt(0, redirect);
     assert_string_equal(warnings(),
                         "check api of us-east-1, us-west-2 passes on a redirect (status 301);");
-    doubts[EAST][0] = (struct check_doubt){DOUBT_PAGE, 200};
+    doubts[0][EAST] = (struct check_doubt){DOUBT_PAGE, 200};
     assert_string_equal(warnings(), "check api of us-east-1 passes on an HTML page (status 200);"
                                     "check api of us-west-2 passes on a redirect (status 301);");
 }
@@ -78,10 +71,10 @@ TEST(only_a_sound_critical_check_makes_up_for_another, SHOWN) {
     struct spec_check *other = add_check();
     set_doubt(0, redirect);
     assert_string_equal(warnings(), "");
-    doubts[WEST][1] = redirect;
+    doubts[1][WEST] = redirect;
     assert_string_equal(warnings(), "check api of us-west-2 passes on a redirect (status 301);"
                                     "check other of us-west-2 passes on a redirect (status 301);");
-    doubts[WEST][1] = (struct check_doubt){DOUBT_NOT_PASSING, 0};
+    doubts[1][WEST] = (struct check_doubt){DOUBT_NOT_PASSING, 0};
     assert_string_equal(warnings(), "");
     other->standby = STANDBY_SKIP;
     assert_string_equal(warnings(), "");
@@ -97,20 +90,20 @@ TEST(a_connection_makes_up_only_for_another_connection, SHOWN) {
     struct spec_check *api = other - 1;
     other->type = CHECK_TCP;
     (void)TEXT_COPY(other->url[EAST], "tcp://redis.east:6379");
-    doubts[EAST][0] = redirect;
-    doubts[WEST][0] = sound;
+    doubts[0][EAST] = redirect;
+    doubts[0][WEST] = sound;
     assert_string_equal(warnings(), "check api of us-east-1 passes on a redirect (status 301);");
     api->type = CHECK_TCP;
-    doubts[EAST][0].kind = DOUBT_CONNECTION;
+    doubts[0][EAST].kind = DOUBT_CONNECTION;
     assert_string_equal(warnings(), "");
 }
 
 TEST(an_unhealthy_body_is_told_while_all_checks_pass, SHOWN) {
     (void)add_check();
     set_doubt(0, sound);
-    doubts[EAST][0].kind = DOUBT_UNHEALTHY;
+    doubts[0][EAST].kind = DOUBT_UNHEALTHY;
     assert_string_equal(
         warnings(), "check api of us-east-1 passes on a body that says unhealthy (status 200);");
-    doubts[EAST][1].kind = DOUBT_NOT_PASSING;
+    doubts[1][EAST].kind = DOUBT_NOT_PASSING;
     assert_string_equal(warnings(), "");
 }

@@ -149,19 +149,15 @@ TEST(test_overrides, SHOWN) {
     expect_text("concerns.2.command", "noctuactl resume --all");
 }
 
-static void target(const void *context, const char *service, const char *zone,
-                   struct target_facts *ret) {
-    (void)service, (void)zone;
-    *ret = (struct target_facts){.result = TARGET_FOREIGN,
-                                 .words = "a repair would change: A 1, A 2",
-                                 .remedy = *(const enum target_remedy *)context};
+static void find_foreign_change(struct facts *facts, enum target_remedy remedy) {
+    scene_read_targets(facts, (struct target_facts){.result = TARGET_FOREIGN,
+                                 .words = "a repair would change: A 1, A 2", .remedy = remedy});
 }
 
 TEST(test_foreign_change, SHOWN) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = target;
-    facts.readings_context = &(enum target_remedy){TARGET_REMEDY_REPAIR};
+    find_foreign_change(&facts, TARGET_REMEDY_REPAIR);
     keep(document_status(&facts));
     EXPECT_CONCERNS({"FOREIGN CHANGE", "nocturnal", "zone Z1: a repair would change: A 1, A 2",
                      "noctuactl repair nocturnal"},
@@ -170,7 +166,7 @@ TEST(test_foreign_change, SHOWN) {
     keep(document_explain(&facts, 0, NULL));
     assert_non_null(strstr(json_string_value(at("headline")), "NOT REPAIRED: somebody changed"));
     expect_text("choice_parts.0.command", "noctuactl repair nocturnal");
-    facts.readings_context = &(enum target_remedy){TARGET_REMEDY_ADOPT};
+    find_foreign_change(&facts, TARGET_REMEDY_ADOPT);
     keep(document_status(&facts));
     expect_text("concerns.0.command", "noctuactl adopt nocturnal");
 }
@@ -194,13 +190,11 @@ TEST(test_a_record_that_only_a_person_can_correct, SHOWN) {
                 "epoch 2 is between two regions: step dns is refused: record a.com A is no alias. "
                 "Correct that first, in Route 53 or in the spec, then go on");
     expect_text("concerns.0.command", "noctuactl repair nocturnal");
-    facts.target = target;
-    facts.readings_context = &(enum target_remedy){TARGET_REMEDY_EDIT};
+    find_foreign_change(&facts, TARGET_REMEDY_EDIT);
     keep(document_status(&facts));
     expect_text("concerns.1.word", "FOREIGN CHANGE");
     expect_null("concerns.1.command");
-    facts.readings_context =
-        &(enum target_remedy){TARGET_REMEDY_REPAIR}; /* the person has done so */
+    find_foreign_change(&facts, TARGET_REMEDY_REPAIR); /* the person has done so */
     keep(document_status(&facts));
     assert_null(strstr(json_string_value(at("concerns.0.text")), "Correct"));
 }
@@ -308,36 +302,21 @@ TEST(test_a_cure_skips_what_would_refuse_it, SHOWN) {
                 "nocturnal --skip vetoed --reason \"...\"");
 }
 
-static bool is_paged(const void *context, enum alarm alarm, const char *service) {
-    (void)context;
-    return alarm == ALARM_NOT_READY && text_equal(service, "nocturnal");
-}
-
-static void immovable(const void *context, const char *service, const char *zone,
-                      struct target_facts *ret) {
-    (void)context, (void)service, (void)zone;
-    *ret = (struct target_facts){.result = TARGET_IMMOVABLE, .words = "no move to us-west-2"};
-}
+static const struct target_facts immovable = {.result = TARGET_IMMOVABLE, .words = "no move to us-west-2"};
 
 /* Nobody has changed anything, and only the zone's owner can mend it. */
 TEST(test_records_that_can_not_be_moved, SHOWN) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = immovable;
+    scene_read_targets(&facts, immovable);
     keep(document_status(&facts));
     EXPECT_CONCERNS({"CAN'T MOVE", "nocturnal", "zone Z1: no move to us-west-2", ""},
                     {"not ready", "nocturnal", "a failover would not work now (failing: zone Z1)",
                      "noctuactl ready nocturnal"});
     expect_text("level", "soon");
-    facts.is_paged = is_paged;
+    facts.service_alarms[0] = ALARM_BIT(ALARM_NOT_READY);
     keep(document_status(&facts));
     expect_text("level", "now");
-}
-
-static void right(const void *context, const char *service, const char *zone,
-                  struct target_facts *ret) {
-    (void)context, (void)service, (void)zone;
-    *ret = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
 }
 
 /* A scheduled backup with `moves: hold` would otherwise end the alarm at each run. */
@@ -353,31 +332,20 @@ TEST(test_the_veto_of_a_run_neither_raises_nor_ends_not_ready, SHOWN) {
                      .service = "nocturnal",
                      .step_count = 1};
     assert_true(document_should_be_ready(&facts, 0));
-    facts.target = right;
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT});
     assert_true(document_is_ready(&facts, 0, why));
-    facts.target = immovable;
+    scene_read_targets(&facts, immovable);
     assert_false(document_is_ready(&facts, 0, why));
     assert_string_equal(why, "zone Z1");
-}
-
-static void unread(const void *context, const char *service, const char *zone,
-                   struct target_facts *ret) {
-    (void)context, (void)service, (void)zone;
-    *ret = (struct target_facts){.result = TARGET_NOT_READ, .words = "not read yet"};
 }
 
 /* Right after an adoption, a move or an election. */
 TEST(test_what_is_not_read_yet_is_no_concern, SHOWN) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = unread;
+    (void)scene_row(&facts);
     keep(document_status(&facts));
     expect_concerns(NULL, 0);
-}
-
-static const char *trouble(const void *context, const char *service, uint32_t step) {
-    (void)service, (void)step;
-    return context;
 }
 
 #define MOVING                                                                                     \
@@ -389,8 +357,7 @@ TEST(test_a_step_that_waits, SHOWN) {
     struct facts facts;
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_SWITCHOVER, 0), CORE_OK);
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.trouble = trouble;
-    facts.readings_context = "AccessDenied";
+    scene_trouble_steps(&facts, 0, "AccessDenied");
     facts.waiting[0] = (struct waiting_facts){.step = 1, .for_ms = 29999};
     keep(document_status(&facts));
     EXPECT_CONCERNS(MOVING);
@@ -408,16 +375,13 @@ TEST(test_a_step_that_waits, SHOWN) {
     expect_text("concerns.0.command", "noctuactl resume nocturnal");
 }
 
-static bool tell_copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
-                        struct copies_facts *ret) {
-    (void)service, (void)region;
-    assert_int_equal(capacity, 0);
-    *ret = *(const struct copies_facts *)context;
-    return ret->known;
-}
-
 /* The copies never came, and the move has ended. */
 static struct concern shortage;
+
+static const struct facts *with_copies(struct facts *facts, struct copies_facts copies) {
+    scene_read_copies(facts, 0, NONE_INDEX, copies);
+    return facts;
+}
 
 static bool is_short_of_capacity(const struct facts *facts) {
     shortage = (struct concern){0};
@@ -433,17 +397,15 @@ TEST(test_too_little_capacity, SHOWN) {
     group_carry_out(&group);
     group_service(&group)->execution.steps[0].phase = STEP_UNKNOWN;
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.copies = tell_copies;
-    facts.readings_context = &copies;
-    assert_true(is_short_of_capacity(&facts));
+    assert_true(is_short_of_capacity(with_copies(&facts, copies)));
     spec->capacity[0].replicas = 5; /* fewer will do */
-    assert_false(is_short_of_capacity(&facts));
+    assert_false(is_short_of_capacity(with_copies(&facts, copies)));
     copies = (struct copies_facts){.words = "not read yet"};
-    assert_false(is_short_of_capacity(&facts));
+    assert_false(is_short_of_capacity(with_copies(&facts, copies)));
     copies = (struct copies_facts){.read_ms = 1, .words = "no answer"};
-    assert_true(is_short_of_capacity(&facts));
+    assert_true(is_short_of_capacity(with_copies(&facts, copies)));
     (void)TEXT_COPY(spec->capacity[0].name, "another");
-    assert_false(is_short_of_capacity(&facts));
+    assert_false(is_short_of_capacity(with_copies(&facts, copies)));
 }
 
 TEST(test_a_standby_that_is_raised_early, SHOWN) {
@@ -460,15 +422,13 @@ TEST(test_a_standby_that_is_raised_early, SHOWN) {
     expect_text("concerns.1.text", "us-west-2 is being scaled up ahead of a failover");
     (void)group_run(&group, EVERYBODY, all_up, 40, 1000, NULL);
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.copies = tell_copies;
-    facts.readings_context = &copies;
-    keep(document_status(&facts));
+    keep(document_status(with_copies(&facts, copies)));
     expect_text("level", "know");
     expect_text("summary",
                 "nocturnal's standby us-west-2 is still raised for a failover that didn't come. To "
                 "lower it: noctuactl capacity nocturnal --standby --to us-west-2");
     copies.asked = 2;
-    keep(document_status(&facts));
+    keep(document_status(with_copies(&facts, copies)));
     expect_text("concerns.0.text", "us-west-2 was to be raised for a failover that didn't come, "
                                    "but was last read at its `standby` count");
     expect_text("summary", "nocturnal's standby us-west-2 was to be raised for a failover that "
@@ -476,7 +436,7 @@ TEST(test_a_standby_that_is_raised_early, SHOWN) {
                            "note: noctuactl capacity nocturnal --standby --to us-west-2");
     copies.asked = 12;
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
-    keep(document_status(&facts));
+    keep(document_status(with_copies(&facts, copies)));
     expect_text("concerns.1.text", "us-west-2 is still raised for a failover that didn't come, and "
                                    "can't be lowered while the gate vetoed fails");
     /* The veto prevents an early raise in the next suspicion. */
@@ -505,27 +465,25 @@ TEST(test_a_number_that_is_set_back, SHOWN) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
     group_carry_out(&group);
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.copies = tell_copies;
-    facts.readings_context = &copies;
     copies.epoch = epoch - 1; /* the standby's number, before the move */
-    assert_false(is_short_of_capacity(&facts));
+    assert_false(is_short_of_capacity(with_copies(&facts, copies)));
     copies.epoch = epoch;
-    assert_true(is_short_of_capacity(&facts));
+    assert_true(is_short_of_capacity(with_copies(&facts, copies)));
     assert_non_null(strstr(shortage.text, "argocd has set the number back to 2 of 13"));
     copies.manager = "noctuactl of a cron job"; /* a command in the words isn't the advice */
-    keep(document_status(&facts));
+    keep(document_status(with_copies(&facts, copies)));
     expect_text("concerns.0.command", "noctuactl capacity nocturnal");
     copies.asked = 12;
-    assert_false(is_short_of_capacity(&facts));
+    assert_false(is_short_of_capacity(with_copies(&facts, copies)));
     copies.asked = 2;
     copies.scales_to = 20;
-    assert_true(is_short_of_capacity(&facts));
+    assert_true(is_short_of_capacity(with_copies(&facts, copies)));
     facts.wall_ms += 86400000; /* the autoscaler follows the load again */
-    assert_false(is_short_of_capacity(&facts));
+    assert_false(is_short_of_capacity(with_copies(&facts, copies)));
     copies.scales_to = 4;
-    assert_true(is_short_of_capacity(&facts));
+    assert_true(is_short_of_capacity(with_copies(&facts, copies)));
     group.state->spec.services[0].capacity[0].replicas = 2;
-    assert_false(is_short_of_capacity(&facts));
+    assert_false(is_short_of_capacity(with_copies(&facts, copies)));
 }
 
 /* After a move of an old release, the state says that it asked for no replicas. */
@@ -538,17 +496,15 @@ TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     group_carry_out(&group);
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.copies = tell_copies;
-    facts.readings_context = &copies;
-    assert_true(is_short_of_capacity(&facts));
+    assert_true(is_short_of_capacity(with_copies(&facts, copies)));
     group_service(&group)->raise = (struct raise){.epoch = group_execution(&group)->epoch};
-    assert_false(is_short_of_capacity(&facts));
+    assert_false(is_short_of_capacity(with_copies(&facts, copies)));
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_REPAIR, 0), CORE_OK);
     group_carry_out(&group);
-    assert_false(is_short_of_capacity(&facts));
+    assert_false(is_short_of_capacity(with_copies(&facts, copies)));
     assert_int_equal(group_move(&group, "us-east-1", EXECUTION_FAILOVER, 0), CORE_OK);
     group_carry_out(&group);
-    assert_true(is_short_of_capacity(&facts));
+    assert_true(is_short_of_capacity(with_copies(&facts, copies)));
 }
 
 static struct run *add_run(uint64_t number, enum run_phase phase) {

@@ -406,15 +406,6 @@ TEST(test_the_status_says_where_users_may_be, SHOWN) {
     expect_users_in(3);
 }
 
-static void read_stray_zone(const void *region, const char *service, const char *zone,
-                            struct target_facts *ret) {
-    (void)service, (void)zone;
-    *ret = (struct target_facts){.result = TARGET_FOREIGN,
-                                 .words = "edited",
-                                 .remedy = TARGET_REMEDY_REPAIR,
-                                 .points_to = region};
-}
-
 TEST(test_users_may_be_where_a_zone_points, SHOWN) {
     static const struct {
         const char *points_to;
@@ -423,9 +414,8 @@ TEST(test_users_may_be_where_a_zone_points, SHOWN) {
     struct facts facts;
     open_with(WITH_NORTH);
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = read_stray_zone;
     for (size_t i = 0; i < ARRAY_LENGTH(zones); i++) {
-        facts.readings_context = zones[i].points_to;
+        scene_read_targets(&facts, (struct target_facts){.result = TARGET_FOREIGN, .words = "edited", .remedy = TARGET_REMEDY_REPAIR, .points_to = zones[i].points_to});
         keep(document_status(&facts));
         assert_int_equal(json_array_size(at("services.0.users_may_be_in")), zones[i].region_count);
     }

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "base/allocate.h"
 #include "base/text.h"
 #include "explain/concerns.h"
 #include "explain/ready.h"
@@ -14,28 +15,19 @@ static struct latch_facts latch;
 static struct set_checks checks;
 static struct dns_answers answers;
 
-static void read_target(const void *context, const char *service, const char *id,
-                        struct target_facts *ret) {
-    (void)context, (void)service;
-    *ret = id != NULL && text_equal(id, LATCH_NAME) ? object : zone;
-}
-
-static void read_latch(const void *context, uint32_t service, struct latch_facts *ret) {
-    (void)context, (void)service;
-    *ret = latch;
-}
-
-static void read_dns(const void *context, uint32_t service, struct dns_facts *ret) {
-    (void)context, (void)service;
-    *ret = (struct dns_facts){.checks = &checks, .answers = answers};
+/* Returns the facts, with the readings above. */
+static const struct facts *look(void) {
+    scene_read_targets(&facts, zone);
+    scene_read_latch_object(&facts, object);
+    scene_read_latch(&facts, latch);
+    scene_read_answers(&facts, answers);
+    scene_row(&facts)->dns.checks = checks;
+    return &facts;
 }
 
 static void begin(void) {
     group_report(&group, EVERYBODY, all_up);
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = read_target;
-    facts.latch = read_latch;
-    facts.dns = read_dns;
     checks = (struct set_checks){.read_ms = facts.now_ms};
     answers = (struct dns_answers){.result = ANSWERS_RIGHT, .words = "what"};
     zone = object = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
@@ -50,8 +42,8 @@ static void expect_part(const json_t *text, const char *part) {
 }
 
 static void show_plan(enum execution_kind kind, uint32_t skip) {
-    assert_int_equal(preview_move(&facts, 0, kind, WEST, skip, &preview), CORE_OK);
-    keep(document_plan(&facts, &preview));
+    assert_int_equal(preview_move(look(), 0, kind, WEST, skip, &preview), CORE_OK);
+    keep(document_plan(look(), &preview));
 }
 
 /* The row of `ready`; NULL: there is none. */
@@ -59,8 +51,8 @@ static const json_t *ready_row(const char *what) {
     bool is_ready;
     size_t i;
     json_t *row;
-    assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
-    keep(document_ready(&facts, &preview, &is_ready));
+    assert_int_equal(document_ready_move(look(), 0, NONE_INDEX, &preview), CORE_OK);
+    keep(document_ready(look(), &preview, &is_ready));
     json_array_foreach(at("rows"), i, row) {
         if (text_equal(json_string_value(json_object_get(row, "what")), what)) {
             return row;
@@ -76,20 +68,16 @@ static void expect_row(const char *what, const char *result, const char *part) {
     expect_part(json_object_get(row, "value"), part);
 }
 
-static bool read_names(const void *context, uint32_t service, struct name_findings *findings) {
-    (void)context, (void)service;
-    name_findings_add(findings, NAME_LEFT_BEHIND, "left");
-    name_findings_add(findings, NAME_MOVES_ITSELF, "by itself");
-    return true;
-}
-
 TEST(test_findings_about_names_only_warn, SHOWN) {
     begin();
     assert_null(ready_row("record values"));
     bool was_ready = json_is_true(at("ready"));
     struct spec_record *record = &group.state->spec.services[0].records[0];
     record->value[WEST] = record->value[EAST];
-    facts.names = read_names;
+    struct names_reading *names = &scene_row(&facts)->of_spec.names[0];
+    *names = (struct names_reading){true, allocate_zeroed(sizeof *names->of_listing), NULL};
+    name_findings_add(names->of_listing, NAME_LEFT_BEHIND, "left");
+    name_findings_add(names->of_listing, NAME_MOVES_ITSELF, "by itself");
     expect_row("record values", "warning", "is the same for");
     expect_row("record sets", "warning", "left");
     expect_row("dns failover", "pass", "by itself");
@@ -192,6 +180,7 @@ TEST(test_health_checks_of_record_sets, SHOWN) {
                                           [SET_CHECK_UNREAD] = "warning",
                                           [SET_CHECK_FAILS] = "warning"};
     begin();
+    group.state->spec.services[0].records[0].routing = ROUTING_WEIGHTED;
     assert_null(ready_row("record health"));
     for (enum set_check_result result = SET_CHECK_PASSES; result <= SET_CHECK_FAILS; result++) {
         checks.regions[WEST] = (struct set_check){result, "why"};
@@ -214,7 +203,7 @@ static void count_page(void *context, const struct concern *concern) {
 
 static unsigned count_pages(void) {
     unsigned count = 0;
-    concerns_of_alarms(&facts, ALARM_BIT(ALARM_RECORDS_ELSEWHERE), count_page, &count);
+    concerns_of_alarms(look(), ALARM_BIT(ALARM_RECORDS_ELSEWHERE), count_page, &count);
     return count;
 }
 
@@ -255,10 +244,10 @@ TEST(test_a_cached_answer_pages_only_after_its_ttl, SHOWN) {
     group.state->spec.services[0].records[0].ttl_s = 300;
     answers.result = ANSWERS_ELSEWHERE;
     answers.may_be_cached = true;
-    concerns_of_alarms(&facts, ALARM_BIT(ALARM_RECORDS_ELSEWHERE), note_delay, &delay_ms);
+    concerns_of_alarms(look(), ALARM_BIT(ALARM_RECORDS_ELSEWHERE), note_delay, &delay_ms);
     assert_int_equal(delay_ms, 330000);
     answers.may_be_cached = false;
-    concerns_of_alarms(&facts, ALARM_BIT(ALARM_RECORDS_ELSEWHERE), note_delay, &delay_ms);
+    concerns_of_alarms(look(), ALARM_BIT(ALARM_RECORDS_ELSEWHERE), note_delay, &delay_ms);
     assert_int_equal(delay_ms, 30000);
 }
 
@@ -271,10 +260,10 @@ TEST(test_the_latch_has_moved_users_only_if_dns_says_so, SHOWN) {
     assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK); /* switch */
     execution->steps[2].phase = STEP_DONE;
     facts.waiting[0] = (struct waiting_facts){.step = 1, .for_ms = 60000};
-    keep(document_status(&facts));
+    keep(document_status(look()));
     expect_part(at("concerns.0.text"), "Traffic moved by latch");
     answers.result = ANSWERS_ELSEWHERE;
-    keep(document_status(&facts));
+    keep(document_status(look()));
     expect_part(at("concerns.0.text"), "The latch is written, but what");
 }
 
@@ -282,22 +271,22 @@ TEST(test_the_latch_has_moved_users_only_if_dns_says_so, SHOWN) {
 TEST(test_a_page_outlasts_an_election, SHOWN) {
     begin();
     facts.now_ms += 60000;
-    assert_true(concerns_can_tell(&facts, ALARM_RECORDS_ELSEWHERE, 0));
+    assert_true(concerns_can_tell(look(), ALARM_RECORDS_ELSEWHERE, 0));
     answers.result = ANSWERS_NOT_YET;
-    assert_false(concerns_can_tell(&facts, ALARM_RECORDS_ELSEWHERE, 0));
+    assert_false(concerns_can_tell(look(), ALARM_RECORDS_ELSEWHERE, 0));
 }
 
 TEST(test_a_foreign_change_stays_paged_while_the_zone_is_unreadable, SHOWN) {
     begin();
     facts.now_ms += 60000;
-    assert_true(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
+    assert_true(concerns_can_tell(look(), ALARM_FOREIGN_CHANGE, 0));
     zone.result = TARGET_UNREADABLE;
-    assert_false(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
+    assert_false(concerns_can_tell(look(), ALARM_FOREIGN_CHANGE, 0));
     zone.result = TARGET_RIGHT;
     object.result = TARGET_UNREADABLE;
-    assert_true(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
+    assert_true(concerns_can_tell(look(), ALARM_FOREIGN_CHANGE, 0));
     (void)TEXT_COPY(group.state->spec.services[0].latch.bucket.id, "latch");
-    assert_false(concerns_can_tell(&facts, ALARM_FOREIGN_CHANGE, 0));
+    assert_false(concerns_can_tell(look(), ALARM_FOREIGN_CHANGE, 0));
 }
 
 TEST(test_where_the_primary_of_an_own_zone_is, SHOWN) {
@@ -325,7 +314,7 @@ TEST(test_advice_about_an_own_zone_names_its_servers, SHOWN) {
     answers.has_weakness = true;
     expect_row("dns answers", "warning", "what");
     answers = (struct dns_answers){.result = ANSWERS_ELSEWHERE, .may_lag = true, .words = "what"};
-    keep(document_status(&facts));
+    keep(document_status(look()));
     expect_part(at("concerns.0.text"), "gets the zone from the primary");
     zone.result = TARGET_UNREADABLE;
     show_plan(EXECUTION_SWITCHOVER, 0);
@@ -339,16 +328,16 @@ TEST(test_a_skipped_record_pages_until_the_zone_is_read, SHOWN) {
     }
     begin();
     zone.result = TARGET_NOT_READ;
-    keep(document_status(&facts));
+    keep(document_status(look()));
     size_t others = json_array_size(at("concerns"));
     group.state->services[0].execution.steps[1].cause = STEP_CAUSE_SKIPPED;
-    keep(document_status(&facts));
+    keep(document_status(look()));
     expect_text("concerns.0.word", "RECORDS ELSEWHERE");
     zone.result = TARGET_RIGHT;
-    keep(document_status(&facts));
+    keep(document_status(look()));
     assert_int_equal(json_array_size(at("concerns")), others);
     zone.result = TARGET_NOT_READ; /* by a later leader */
     group.state->services[0].execution.end_wall_ms = facts.wall_ms - 600000;
-    keep(document_status(&facts));
+    keep(document_status(look()));
     assert_int_equal(json_array_size(at("concerns")), others);
 }

@@ -105,12 +105,6 @@ TEST(test_skips_of_the_command, SHOWN_WITH_SET) {
                                      "lost: nobody knows how much" SINCE);
 }
 
-/* The set's own time to elect is waited for, not skipped. */
-static const char *no_primary(const void *context, const char *service, uint32_t step) {
-    (void)context, (void)service, (void)step;
-    return "no primary";
-}
-
 /* Only a primary can settle the debt, so the move would wait for ever. */
 TEST(test_a_debt_at_the_set_must_be_skipped, SHOWN_WITH_SET) {
     struct service *service = group_service(&group);
@@ -123,7 +117,7 @@ TEST(test_a_debt_at_the_set_must_be_skipped, SHOWN_WITH_SET) {
 
     service->execution.steps[0] = (struct step){.kind = STEP_SETTLE, .zone = NONE_INDEX};
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.trouble = no_primary;
+    scene_trouble_steps(&facts, 0, "no primary");
     for (int is_sent = 0; is_sent < 2; is_sent++) {
         char text[CONCERN_TEXT_SIZE] = "";
         service->execution.steps[0].phase = is_sent ? STEP_CLOSING : STEP_WAITING;
@@ -360,15 +354,6 @@ static const char *forced_plan(uint32_t dead) {
     return lines(json_object_get(json_object_get(document, "forced"), "sentences"));
 }
 
-static void old_side_answers(const void *context, const char *service, const char *zone,
-                             struct target_facts *ret) {
-    (void)context;
-    assert_string_equal(service, "nocturnal");
-    assert_null(zone);
-    *ret = (struct target_facts){
-        .result = TARGET_FOREIGN, .words = "the old side is up", .of_old_side = true};
-}
-
 /* It would roll back what was acknowledged meanwhile, by members that may only be away. */
 TEST(test_an_old_side_is_not_adopted_unwarned, SHOWN_WITH_SET) {
     static struct move_preview preview;
@@ -378,7 +363,7 @@ TEST(test_an_old_side_is_not_adopted_unwarned, SHOWN_WITH_SET) {
     assert_int_equal(preview_move(&facts, 0, EXECUTION_ADOPT, EAST, 0, &preview), CORE_OK);
     keep(document_plan(&facts, &preview));
     assert_true(json_is_null(at("loss")));
-    facts.target = old_side_answers;
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_FOREIGN, .words = "the old side is up", .of_old_side = true});
     keep(document_plan(&facts, &preview));
     assert_string_equal(json_string_value(json_object_get(at("loss"), "text")),
                         "writes acknowledged since the forced config of epoch 2: the side that has "
@@ -386,14 +371,6 @@ TEST(test_an_old_side_is_not_adopted_unwarned, SHOWN_WITH_SET) {
 }
 
 static enum mongo_concern concern;
-
-static void set_with_concern(const void *context, const char *service, const char *zone,
-                             struct target_facts *ret) {
-    (void)context;
-    (void)service;
-    (void)zone;
-    *ret = (struct target_facts){.result = TARGET_RIGHT, .words = "", .write_concern = concern};
-}
 
 /* With no primary left nobody can set it any more. */
 TEST(test_a_forced_config_needs_a_write_concern, SHOWN_WITH_SET) {
@@ -422,7 +399,7 @@ TEST(test_a_forced_config_needs_a_write_concern, SHOWN_WITH_SET) {
         set.members[W2].votes = !rows[r].east_is_the_majority;
         tell();
         scene_facts(&group, LEADER_PLACE, &facts);
-        facts.target = set_with_concern;
+        scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT, .write_concern = concern});
         assert_int_equal(document_ready_move(&facts, 0, WEST, &preview), CORE_OK);
         keep(document_ready(&facts, &preview, &ready));
         const json_t *list = json_object_get(document, "rows");

@@ -32,19 +32,9 @@ static const struct database_reading silent = {.role = DATABASE_UNKNOWN, .obstac
 
 static struct facts facts;
 
-static void read_zone(const void *region, const char *service, const char *zone,
-                      struct target_facts *ret) {
-    (void)service, (void)zone;
-    *ret = (struct target_facts){.result = TARGET_ELSEWHERE,
-                                 .words = CHANGED,
-                                 .remedy = TARGET_REMEDY_REPAIR,
-                                 .points_to = region};
-}
-
 static void point_records_to(const char *region) {
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = read_zone;
-    facts.readings_context = region;
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_ELSEWHERE, .words = CHANGED, .remedy = TARGET_REMEDY_REPAIR, .points_to = region});
 }
 
 static void observe(const enum opinion_value seen[REGION_MAX]) {

@@ -18,27 +18,6 @@ static struct dns_answers answers;
 static struct served_facts served;
 static const char *trouble; /* of the step `dns` */
 
-static void read_zone(const void *context, const char *service, const char *id,
-                      struct target_facts *ret) {
-    (void)context, (void)service, (void)id;
-    *ret = zone;
-}
-
-static void read_dns(const void *context, uint32_t service, struct dns_facts *ret) {
-    (void)context, (void)service;
-    *ret = (struct dns_facts){.answers = answers};
-}
-
-static void read_served(const void *context, uint32_t service, struct served_facts *ret) {
-    (void)context, (void)service;
-    *ret = served;
-}
-
-static const char *read_trouble(const void *context, const char *service, uint32_t step) {
-    (void)context, (void)service;
-    return group_execution(&group)->steps[step].kind == STEP_DNS ? trouble : "";
-}
-
 static const struct outage_record *open_one(void) {
     return &group_service(&group)->outage;
 }
@@ -53,10 +32,15 @@ static bool look(void) {
     struct facts facts;
     struct command *command = group_new(COMMAND_OUTAGE);
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = read_zone;
-    facts.dns = read_dns;
-    facts.served = read_served;
-    facts.trouble = read_trouble;
+    scene_read_targets(&facts, zone);
+    scene_read_answers(&facts, answers);
+    scene_read_served(&facts, served);
+    const struct execution *execution = group_execution(&group);
+    for (uint32_t i = 0; i < execution->step_count; i++) {
+        if (execution->steps[i].kind == STEP_DNS) {
+            service_row_set_step_trouble(scene_row(&facts), execution->epoch, i, trouble);
+        }
+    }
     bool has_news = outage_find_news(&facts, 0, &memory, &command->outage);
     if (has_news) {
         assert_int_equal(group_apply(&group, command), CORE_OK);

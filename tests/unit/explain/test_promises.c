@@ -13,16 +13,6 @@
 /* What the leader has read of the standby's copies; UINT32_MAX if it has read nothing. */
 static uint32_t ready_copies;
 
-static bool read_copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
-                        struct copies_facts *ret) {
-    (void)context, (void)service, (void)capacity, (void)region;
-    *ret = (struct copies_facts){.known = ready_copies != UINT32_MAX,
-                                 .words = "",
-                                 .asked = ready_copies,
-                                 .ready = ready_copies};
-    return ret->known;
-}
-
 static struct spec_service *spec(void) {
     return &group.state->spec.services[0];
 }
@@ -40,7 +30,9 @@ static int set_up_with_ttl(void **state) {
 
 static void look(struct facts *ret) {
     scene_facts(&group, LEADER_PLACE, ret);
-    ret->copies = read_copies;
+    for (uint32_t c = 0; c < spec()->capacity_count && ready_copies != UINT32_MAX; c++) {
+        scene_read_copies(ret, c, NONE_INDEX, (struct copies_facts){.known = true, .asked = ready_copies, .ready = ready_copies});
+    }
 }
 
 /* NULL stands for no promise. */
@@ -127,16 +119,10 @@ TEST(test_the_plan_promises_no_failover_that_would_not_come, PROMISED) {
     expect_null("served_after_outage");
 }
 
-static void read_other_ttl(const void *context, const char *service, const char *zone,
-                           struct target_facts *ret) {
-    (void)context, (void)service, (void)zone;
-    *ret = (struct target_facts){.result = TARGET_NOT_READ, .words = "", .ttl = "300s in the zone"};
-}
-
 TEST(test_the_ttl_of_the_spec_counts_only_if_the_zone_has_it, PROMISED) {
     struct facts facts;
     look(&facts);
-    facts.target = read_other_ttl;
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT, .ttl = "300s in the zone"});
     keep(document_status(&facts));
     expect_text("services.0.served.text", "about 102s, plus the time for caches to expire");
 }

@@ -12,13 +12,7 @@
 #define N3 4u
 
 static struct facts facts;
-static struct served_facts served;
 static struct spec_public_url *url;
-
-static void read_served(const void *context, uint32_t service, struct served_facts *ret) {
-    (void)context, (void)service;
-    *ret = served;
-}
 
 static void find(uint32_t nodes, uint32_t region, enum url_family family,
                  struct url_finding finding) {
@@ -180,10 +174,9 @@ TEST(status_cautions_only_if_users_are_known_to_fail, SHOWN) {
     keep(document_service(&facts, 0));
     expect_null("users");
     size_t concerns_before = json_array_size(at("concerns"));
-    facts.served = read_served;
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        served = (struct served_facts){
-            .result = rows[i].result, .asked_ms = facts.now_ms - 5, .words = "why"};
+        scene_read_served(&facts, (struct served_facts){
+            .result = rows[i].result, .asked_ms = facts.now_ms - 5, .words = "why"});
         keep(document_service(&facts, 0));
         expect_text("users.result", rows[i].word);
         expect_text("users.text", rows[i].text);
@@ -196,8 +189,7 @@ TEST(one_good_answer_among_many_errors_does_not_speak_for_all_users, SHOWN) {
     begin();
     group.errors[EAST] = ERRORS_MANY;
     (void)group_run(&group, EVERYBODY, all_up, 5, 1000, NULL);
-    facts.served = read_served;
-    served = (struct served_facts){.result = SERVED_YES, .words = "why"};
+    scene_read_served(&facts, (struct served_facts){.result = SERVED_YES, .words = "why"});
     keep(document_service(&facts, 0));
     expect_text("users.text", "Many probes fail, but this request was served: why.");
 }

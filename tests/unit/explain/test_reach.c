@@ -71,12 +71,6 @@ static void lose_link(uint32_t node, uint32_t other, uint64_t for_ms) {
 
 /* --- ready --- */
 
-static void target_is_right(const void *context, const char *service, const char *zone,
-                            struct target_facts *ret) {
-    (void)context, (void)service, (void)zone;
-    *ret = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
-}
-
 /* All rows about reach that don't pass, a line each. */
 static void expect_doubts(const char *expected) {
     static struct move_preview preview;
@@ -87,7 +81,7 @@ static void expect_doubts(const char *expected) {
     json_t *row;
     report_all();
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = target_is_right;
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT});
     assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
     keep(document_ready(&facts, &preview, &ready));
     json_array_foreach(at("rows"), i, row) {

@@ -10,14 +10,6 @@
 
 #define HOUR_MS 3600000
 
-static void target_is_right(const void *context, const char *service, const char *zone,
-                            struct target_facts *ret) {
-    (void)context;
-    (void)service;
-    (void)zone;
-    *ret = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
-}
-
 static bool is_ready_by_reports(void) {
     struct facts facts;
     static struct move_preview preview;
@@ -26,7 +18,7 @@ static bool is_ready_by_reports(void) {
         group.reports[n]->certificate_days = 60;
     }
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = target_is_right;
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT});
     assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
     keep(document_ready(&facts, &preview, &ready));
     return ready;
@@ -228,20 +220,14 @@ TEST(test_an_unread_secret_is_named, SHOWN) {
 
 static struct latch_facts latch;
 
-static void look_at_latch(const void *context, uint32_t service, struct latch_facts *ret) {
-    (void)context;
-    (void)service;
-    *ret = latch;
-}
-
 static const char *latch_row(const char *what, const char *words) {
     struct facts facts;
     static struct move_preview preview;
     const char *value = "";
     bool ready = false;
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.target = target_is_right;
-    facts.latch = look_at_latch;
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT});
+    scene_read_latch(&facts, latch);
     assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
     keep(document_ready(&facts, &preview, &ready));
     const char *result = result_of(what, &value);

@@ -10,27 +10,14 @@
 
 static struct copies_facts copies[REGION_MAX];
 
-static void target_is_right(const void *context, const char *service, const char *zone,
-                            struct target_facts *ret) {
-    (void)context;
-    (void)service;
-    (void)zone;
-    *ret = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
-}
-
-static bool read_copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
-                        struct copies_facts *ret) {
-    (void)context;
-    (void)service;
-    /* A second capacity is idle in every region. */
-    *ret = capacity == 0 ? copies[region] : (struct copies_facts){.known = true, .words = ""};
-    return ret->known;
-}
-
 static void leaders_facts(struct facts *ret) {
     scene_facts(&group, LEADER_PLACE, ret);
-    ret->target = target_is_right;
-    ret->copies = read_copies;
+    scene_read_targets(ret, (struct target_facts){.result = TARGET_RIGHT});
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        scene_read_copies(ret, 0, r, copies[r]);
+    }
+    /* A second capacity is idle in every region. */
+    scene_read_copies(ret, 1, NONE_INDEX, (struct copies_facts){.known = true});
 }
 
 /* Asks `ready`, and keeps its document. */
@@ -409,7 +396,7 @@ TEST(test_services_compete_for_room, WELL) {
 
 TEST(test_a_peak_that_was_never_read, WELL) {
     struct spec_capacity *app = spec_add_capacity(&group.state->spec, "app");
-    copies[EAST] = (struct copies_facts){.words = "Forbidden"};
+    copies[EAST] = (struct copies_facts){.read_ms = 1, .words = "Forbidden"};
     copies[WEST] = (struct copies_facts){.known = true, .asked = 2, .ready = 2, .words = ""};
     assert_true(is_ready());
     expect_row(
@@ -430,7 +417,7 @@ TEST(test_a_peak_that_was_never_read, WELL) {
     assert_true(is_ready());
     expect_row("raise app", "warning", "in us-west-2, the quota is small");
     expect_row("capacity app", "warning",
-               "us-west-2 has ? of the 13 copies that it needs: no answer");
+               "us-west-2 has ? of the 13 copies that it needs (read 0s ago): no answer");
 }
 
 static void run_copies(uint32_t region, uint32_t asked, uint32_t ready) {

@@ -7,11 +7,6 @@ static void copy_concern(void *context, const struct concern *concern) {
     *(struct concern *)context = *concern;
 }
 
-static bool is_store_paged(const void *context, enum alarm alarm, const char *service) {
-    (void)context, (void)service;
-    return alarm == ALARM_STORE_WRITABLE;
-}
-
 static void fail_over_with_failed_run(void) {
     open_with(WITH_RUNBOOK);
     begin_failover(east_down);
@@ -27,7 +22,7 @@ TEST(test_the_alarm_about_a_store_does_not_end_because_a_move_begins, SHOWN) {
     assert_int_equal(group_move(&group, "us-east-1", EXECUTION_SWITCHOVER, 0), CORE_OK);
     struct facts facts;
     look(&facts, LEADER_PLACE);
-    facts.is_paged = is_store_paged;
+    facts.service_alarms[0] = ALARM_BIT(ALARM_STORE_WRITABLE);
     struct concern concern = {0};
     concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), copy_concern, &concern);
     assert_string_equal(concern.text, "before_switch may have left the store writable in two "

@@ -13,30 +13,12 @@ static struct target_facts zone;
 static enum answers_result answers;
 static char text[2 * CONCERN_TEXT_SIZE];
 
-static bool read_copies(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
-                        struct copies_facts *ret) {
-    (void)context, (void)service, (void)capacity, (void)region;
-    *ret = copies;
-    return copies.known;
-}
-
-static void read_zone(const void *context, const char *service, const char *id,
-                      struct target_facts *ret) {
-    (void)context, (void)service, (void)id;
-    *ret = zone;
-}
-
-static void read_dns(const void *context, uint32_t service, struct dns_facts *ret) {
-    (void)context, (void)service;
-    *ret = (struct dns_facts){.answers.result = answers};
-}
-
 static struct facts look(void) {
     struct facts facts;
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.copies = read_copies;
-    facts.target = read_zone;
-    facts.dns = read_dns;
+    scene_read_copies(&facts, 0, NONE_INDEX, copies);
+    scene_read_targets(&facts, zone);
+    scene_read_answers(&facts, (struct dns_answers){.result = answers});
     return facts;
 }
 
@@ -100,7 +82,7 @@ TEST(test_a_try_needs_dns_to_lead_home_but_a_persons_lowering_does_not, SHOWN) {
     zone.result = TARGET_NOT_READ;
     expect_obstacle(EXECUTION_TRY, "haven't been read yet");
     expect_obstacle(EXECUTION_STANDBY, "");
-    zone.points_to = "us-west-2";
+    zone = (struct target_facts){.result = TARGET_ELSEWHERE, .points_to = "us-west-2"};
     expect_obstacle(EXECUTION_TRY, "DNS records send users to us-west-2");
     expect_obstacle(EXECUTION_STANDBY, "DNS records send users to us-west-2");
 }

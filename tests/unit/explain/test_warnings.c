@@ -97,12 +97,6 @@ TEST(test_an_unsteered_set_without_a_primary_pages, SHOWN_WITH_SET) {
 
 static struct source_doubts alarm_doubts[REGION_MAX];
 
-static struct source_doubts find_alarm_doubts(const void *context, uint32_t service,
-                                              uint32_t region, uint32_t check) {
-    (void)context, (void)service, (void)check;
-    return alarm_doubts[region];
-}
-
 /* The one warning of that name; "": there is none. */
 static const char *warning(const char *what) {
     struct facts facts;
@@ -111,7 +105,9 @@ static const char *warning(const char *what) {
     bool ready;
     assert_non_null(preview);
     scene_facts(&group, LEADER_PLACE, &facts);
-    facts.alarm_doubts = find_alarm_doubts;
+    for (uint32_t c = 0; c < CHECK_MAX; c++) {
+        memcpy(scene_row(&facts)->of_spec.alarm_doubts[c], alarm_doubts, sizeof alarm_doubts);
+    }
     assert_int_equal(document_ready_move(&facts, 0, WEST, preview), CORE_OK);
     keep(document_ready(&facts, preview, &ready));
     free(preview);

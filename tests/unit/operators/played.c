@@ -33,7 +33,9 @@ static const struct clock test_clock = {test_boottime, test_wall, NULL};
 static void node_facts(void *context, struct facts *ret) {
     (void)context;
     scene_facts(&node.group, node.place, ret);
-    ret->trouble = node.trouble;
+    for (uint32_t s = 0; node.steps_wait && s < ret->state->spec.service_count; s++) {
+        scene_trouble_steps(ret, s, ret->state->services[s].name);
+    }
     ret->control = &node.control;
     ret->control_count = node.control.port != 0;
 }

@@ -47,7 +47,7 @@ struct played {
     struct handed handed[CALL_MAX]; /* in order; freed by tear_down */
     uint32_t handed_count;
     enum error_code pass_fate; /* ERROR_OK: nodes take what is passed on */
-    const char *(*trouble)(const void *context, const char *service, uint32_t step); /* or NULL */
+    bool steps_wait; /* the trouble of each step is its service's name */
     bool hold;            /* proposals and barriers wait */
     enum error_code fate; /* of proposals; ERROR_OK: applied */
     enum error_code barrier_fate;

@@ -212,11 +212,6 @@ TEST(test_watch_from_now, set_up, tear_down) {
     leave(&tester);
 }
 
-static const char *tell_name(const void *context, const char *service, uint32_t step) {
-    (void)context, (void)step;
-    return service;
-}
-
 /* Of two services that wait for copies, each tells the problem of each step once. */
 TEST(test_watch_tells_progress_once, set_up, tear_down) {
     static struct tester tester;
@@ -230,7 +225,7 @@ TEST(test_watch_tells_progress_once, set_up, tear_down) {
     uint32_t other = spec_add_service(&committed->spec, "other");
     (void)TEXT_COPY(committed->services[other].name, "other");
     committed->services[other].execution = committed->services[0].execution;
-    node.trouble = tell_name;
+    node.steps_wait = true;
     make_watch(&request, &watch, 0, 0);
     watch.service = (char *)"";
     assert_true(ask(&tester, &request)->more);

@@ -107,8 +107,15 @@ static void run_for(uint64_t duration_ms) {
     }
 }
 
+static void note_lateness(void *context, const struct alarm_check *check, struct source_doubts doubts) {
+    bool *are_late = context;
+    are_late[check->service] = doubts.kinds >> SOURCE_ASKED_LATE & 1;
+}
+
 static bool is_late(uint32_t i) {
-    return cloudwatch_plan_doubts(&scene.plan, i, 0, 0).kinds >> SOURCE_ASKED_LATE & 1;
+    bool are_late[MOST] = {0};
+    cloudwatch_plan_each(&scene.plan, note_lateness, are_late);
+    return are_late[i];
 }
 
 /* Each check from `first` on has had at least so many results, and the last was ALARM. */

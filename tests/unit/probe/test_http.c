@@ -169,8 +169,22 @@ TEST(test_json_of_a_large_body) {
     }
 }
 
+struct wanted_doubt {
+    const char *check;
+    enum check_doubt_kind kind;
+};
+
+static void take_doubt(void *context, const struct probe_check_view *view) {
+    struct wanted_doubt *wanted = context;
+    if (text_equal(view->target->check, wanted->check)) {
+        wanted->kind = view->doubt.kind;
+    }
+}
+
 static enum check_doubt_kind doubt_of(const char *check) {
-    return probe_engine_doubt(scene.engine, 0, 0, check).kind;
+    struct wanted_doubt wanted = {check, DOUBT_NOT_PASSING};
+    probe_engine_each(scene.engine, take_doubt, &wanted);
+    return wanted.kind;
 }
 
 TEST(test_only_a_passing_check_has_a_doubt) {

@@ -64,7 +64,7 @@ TEST(test_many_outages_take_turns_with_the_other_services) {
     static const struct driver_ops ops = {.zone = &zone_ops};
     struct zone_driver zones = {.driver.ops = &ops, .lookup.address = "127.0.0.1:53"};
     const struct poller_options options = {
-        .loop = &scene.loop,
+        .loop = &scene.loop, .readings = scene.readings,
         .clock = &scene.clock,
         .proposer = scene.proposer,
         .every_ms = EVERY_MS,
@@ -75,8 +75,7 @@ TEST(test_many_outages_take_turns_with_the_other_services) {
         tick(&scene, watch);
     }
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
-        struct dns_facts found;
-        dns_watch_find(watch, s, &found);
+        const struct dns_facts found = readings_dns(scene.readings, scene.group.state, s);
         assert_int_equal(found.answers.result, ANSWERS_ELSEWHERE);
         /* Only the service without an outage isn't asked about again. */
         assert_int_equal(scene.group.now_ms - found.answers.asked_ms <= 4 * TICK_MS,
@@ -118,7 +117,7 @@ static void open_own_zone(uint32_t count) {
     spec_make_zone_own(&own.scene.group.state->spec.services[0].zones[0]);
     own.zones = (struct zone_driver){.driver.ops = &ops};
     zone_lookup_init(&own.zones.lookup, &own.scene.loop, "zone", true);
-    const struct poller_options options = {.loop = &own.scene.loop,
+    const struct poller_options options = {.loop = &own.scene.loop, .readings = own.scene.readings,
                                            .clock = &own.scene.clock,
                                            .proposer = own.scene.proposer,
                                            .every_ms = EVERY_MS,
@@ -158,7 +157,7 @@ static struct dns_answers play_round(const struct name_values *const *answers, u
             (void)uv_run(&own.scene.loop, UV_RUN_ONCE);
         }
     }
-    dns_watch_find(own.watch, 0, &found);
+    found = readings_dns(own.scene.readings, own.scene.group.state, 0);
     return found.answers;
 }
 
@@ -258,7 +257,7 @@ TEST(test_findings_follow_their_service_as_soon_as_a_spec_is_applied) {
     now->spec_index++;
     poller_on_applied(POLLER(own.watch));
     for (uint32_t s = 0; s < 2; s++) {
-        dns_watch_find(own.watch, s, &found);
+        found = readings_dns(own.scene.readings, own.scene.group.state, s);
         assert_int_equal(found.answers.result, s == 0 ? ANSWERS_NOT_YET : ANSWERS_ELSEWHERE);
     }
     close_own_zone();

@@ -2,6 +2,7 @@
 #include "watch/inspector.h"
 
 #include "executor_test.h"
+#include "readings/policy.h"
 
 #define EVERY_MS 60000
 
@@ -20,7 +21,7 @@ static const struct state *state_of(void *context) {
 static void begin(struct looking *looking, struct scene *scene) {
     *looking = (struct looking){.scene = scene};
     const struct poller_options options = {
-        .loop = &scene->loop,
+        .loop = &scene->loop, .readings = scene->readings,
         .clock = &scene->clock,
         .proposer = {.state = state_of, .context = looking},
         .every_ms = EVERY_MS,
@@ -38,7 +39,7 @@ static void end(struct looking *looking) {
 }
 
 static const struct inspection *found(const struct looking *looking) {
-    return inspector_find(looking->inspector, "nocturnal", "Z1");
+    return &scene_find_row(looking->scene, "nocturnal")->zones[0].target;
 }
 
 TEST(test_all_is_right, PLAYED) {
@@ -64,9 +65,9 @@ TEST(test_what_somebody_else_changed, PLAYED) {
 }
 
 static uint8_t stray_zones(const struct looking *looking, uint32_t region) {
-    uint8_t zones[SERVICE_MAX][REGION_MAX] = {{0}};
-    inspector_stray_zones(looking->inspector, zones);
-    return zones[0][region];
+    struct policy_input input = {0};
+    readings_fill_policy_input(looking->scene->readings, looking->scene->group.state, &input);
+    return input.stray_zones[0][region];
 }
 
 TEST(test_only_records_of_a_region_may_be_repaired, PLAYED) {
@@ -166,7 +167,7 @@ TEST(test_another_service_is_stuck) {
     }
     assert_string_equal(scene_read(&scene)->target->service, "reports");
     scene_answer(&scene, scene_read(&scene));
-    assert_int_equal(inspector_find(looking.inspector, "reports", "Z1")->facts.result,
+    assert_int_equal(scene_find_row(looking.scene, "reports")->zones[0].target.facts.result,
                      TARGET_RIGHT);
     end(&looking);
     scene_close(&scene);
@@ -275,7 +276,7 @@ TEST(test_fences_of_what_is_not_adopted, PLAYED) {
     scene_answer(scene, scene_read(scene));
     inspector_add_fences(looking.inspector, &input);
     assert_int_equal(input.fence_epochs[0], 9);
-    assert_null(found(&looking));
+    assert_int_equal(found(&looking)->facts.result, TARGET_NOT_READ);
     end(&looking);
 }
 
@@ -297,7 +298,7 @@ static struct played_request *begin_with_a_set(struct looking *looking, struct s
 }
 
 static const struct inspection *found_of_set(const struct looking *looking) {
-    return inspector_find(looking->inspector, "nocturnal", INSPECTION_SET);
+    return &scene_find_row(looking->scene, "nocturnal")->set;
 }
 
 TEST(test_the_fence_of_a_replica_set, PLAYED) {
@@ -432,7 +433,7 @@ TEST(test_a_move_makes_a_reading_void, PLAYED) {
     struct played_request *read = scene_read(scene);
     scene_move(scene, 0);
     scene_answer(scene, read);
-    assert_null(found(&looking));
+    assert_int_equal(found(&looking)->facts.result, TARGET_NOT_READ);
     end(&looking);
 }
 

@@ -1,5 +1,6 @@
 /* A node's tests of its routes: how many there are, when they come, and what its report says. */
 #include "watch/latch_watch.h"
+#include "readings/table.h"
 #include "watch/reach_watch.h"
 
 #include "driver/target_of.h"
@@ -113,7 +114,7 @@ static void begin(struct spec *spec) {
     free(spec);
     node.clock = (struct clock){.boottime_ms = boottime_ms};
     node.driver.ops = &played_ops;
-    struct poller_options options = {.clock = &node.clock,
+    struct poller_options options = {.clock = &node.clock, .readings = readings_create(),
                                      .proposer = {.state = state_of},
                                      .every_ms = EVERY_MS,
                                      .drivers = SCENE_DRIVERS(&node)};
@@ -131,6 +132,7 @@ static int end(void **state) {
     while (node.asked_count > 0) {
         answer_last();
     }
+    readings_destroy(POLLER(node.watch)->options.readings);
     poller_destroy(POLLER(node.watch));
     group_close(&node.group);
     return 0;

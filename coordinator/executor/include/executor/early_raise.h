@@ -15,10 +15,4 @@ struct early_raiser;
 /* Creates the poller (poller/poller.h) that scales up standbys before a failover is decided. */
 struct early_raiser *early_raiser_create(const struct poller_options *options);
 
-/* Returns a message that says why the last request to scale up this capacity (workload) failed.
- * Only requests made since the active region last became suspect count. Returns "" if none of them
- * has failed, or if a later one was accepted. */
-const char *early_raiser_trouble(const struct early_raiser *raiser, uint32_t service,
-                                 uint32_t capacity, uint32_t region);
-
 #endif

@@ -18,6 +18,7 @@
 #include "base/entropy.h"
 #include "core/proposer.h"
 #include "driver/driver.h"
+#include "readings/readings.h"
 
 enum lowering_verdict {
     LOWERING_IS_SAFE,
@@ -34,6 +35,7 @@ struct executor_options {
     struct driver *drivers[TARGET_KIND_COUNT];
 
     struct proposer proposer;
+    struct readings *readings; /* the executor writes there why a step makes no progress */
     /* Returns the CLOCK_BOOTTIME at which this process proposed the last applied TICK (the log
      * entry that records the time), or 0 if there is none in this Raft term. */
     uint64_t (*tick_proposed_ms)(void *context);
@@ -58,10 +60,6 @@ void executor_lead(struct executor *executor, bool leads, uint64_t term);
 /* Call this after a log entry was applied. It only schedules a search for steps that have work to
  * do, so it is cheap. */
 void executor_poke(struct executor *executor);
-/* Returns the latest reason why the step makes no progress, which `noctuactl status` shows. Returns
- * "" if no reason is known. The reason outlasts the step for a while, so that the post-mortem can
- * name the error because of which a person released the step. */
-const char *executor_trouble(const struct executor *executor, const char *service, uint32_t step);
 /* Whether this leader has read, in a zone, the fence of one of the open move's steps `dns`. That
  * change of the records has then taken effect, even if it got no reply. */
 bool executor_has_read_change(const struct executor *executor, uint32_t service);

@@ -9,7 +9,6 @@
 #include <uv.h>
 
 #include "base/clock.h"
-#include "core/dns.h"
 #include "core/policy.h"
 #include "executor/executor.h"
 #include "driver/driver.h"
@@ -24,6 +23,7 @@ struct runs_options {
     struct driver *drivers[TARGET_KIND_COUNT];
 
     struct proposer proposer;
+    struct readings *readings; /* the runs write there why a step isn't done yet */
     uint64_t boot; /* this process's boot number, which rises with each start of noctuad */
     /* Returns a node's last report, or NULL if the node has sent none in this Raft term. */
     const struct report *(*report)(void *context, uint64_t node_id);
@@ -36,9 +36,6 @@ struct runs_options {
      * on_told. */
     bool (*tell)(void *context, const struct run *run, runs_message_sent_cb on_told,
                  void *told_context);
-    /* Returns whether the name servers send the service's users to the active region or elsewhere,
-     * as far as the last DNS queries show. `service` is an index in the spec. */
-    enum answers_result (*dns_answers)(void *context, uint32_t service);
     void *context;
 };
 
@@ -50,8 +47,6 @@ void runs_lead(struct runs *runs, bool leads, uint64_t term);
 /* Call this after a log entry was applied. It only schedules a search for runs that have work to
  * do, so it is cheap. */
 void runs_poke(struct runs *runs);
-/* Returns why the run's current step isn't done yet, or "" if no reason is known. */
-const char *runs_trouble(const struct runs *runs, uint64_t number);
 /* Writes the ID of the run's current step: "service/INCARNATION.rRUN/STEP", followed by ".RETRY"
  * after a retry. The incarnation is a number that rises when the group is made anew. The ID marks
  * the step's changes at a target, and names the record of the step's program on the disk. */

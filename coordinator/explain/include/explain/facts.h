@@ -17,7 +17,9 @@
 #include "core/policy.h"
 #include "core/restart_strategy.h"
 #include "core/state.h"
-#include "explain/check_doubt.h"
+#include "readings/latch_survey.h"
+#include "readings/probes.h"
+#include "readings/readings.h"
 
 /* If this node's last contact with a quorum is older than this, its HTTP endpoint /readyz answers
  * 503. */
@@ -34,25 +36,6 @@ struct link_facts {
     /* The index of the last Raft log entry that the other node has received. Only the leader knows
      * it; 0 if unknown. */
     uint64_t match_index;
-};
-
-/* The recent results of one check of a service in one region, from this node's own probes. */
-struct probe_facts {
-    uint32_t service, region; /* indexes in the spec */
-    const char *check;
-    /* Whether the check passes: UP, DOWN or UNKNOWN. It changes only after several probes agree. In
-     * the spec, the check's key `rise` says how many probes in a row must succeed for UP, and
-     * `fall` says how many must fail for DOWN. */
-    enum opinion_value state;
-    /* The result of the last probe as a short word, such as "ok" (see probe_result_text). It is ""
-     * until the first probe has ended. */
-    const char *code;
-    uint32_t http_status; /* 0 if there was no HTTP response */
-    uint64_t failing_ms;  /* how long the check has been failing; 0 if it passes */
-    /* `errors_percent` is the percentage of the check's recent probes that failed.
-     * `errors_day_percent` is the highest value that this percentage has had in the last 24
-     * hours. */
-    uint32_t errors_percent, errors_day_percent;
 };
 
 /* Another node that this node's configuration names as a peer, but that isn't among the group's
@@ -75,61 +58,6 @@ struct lease_facts {
     uint64_t epoch, until_ms;
 };
 
-/* The region in which the primary of a service's replica set runs, as this node last saw it. */
-struct primary_facts {
-    /* True if the service has a replica set. */
-    bool is_watched;
-    /* The index of the primary's region in the spec, or NONE_INDEX if this node knows no
-     * primary. */
-    uint32_t region;
-    /* The time, on CLOCK_BOOTTIME, after which `region` is too old to be trusted. */
-    uint64_t until_ms;
-};
-
-/* The leader's last reading of one of a service's targets: a zone, the latch, or the fence of its
- * replica set. */
-struct target_facts {
-    enum {
-        /* This leader hasn't read the target yet, or not since the last move. */
-        TARGET_NOT_READ,
-        TARGET_RIGHT,
-        TARGET_FOREIGN, /* somebody else has changed the fence or a record */
-        /* The target couldn't be read, for example because this node has no credentials or got no
-         * answer. A latch that isn't set up yet has this result too. */
-        TARGET_UNREADABLE,
-        /* The fence is right, but the records point to a region other than the active one. */
-        TARGET_ELSEWHERE,
-        /* The target is correct now, but the DNS provider would refuse the changes of a move. */
-        TARGET_IMMOVABLE
-    } result;
-    uint64_t read_ms; /* when the target was read, on CLOCK_BOOTTIME */
-    /* A text for people that says what is wrong with the target, or "" if nothing is. */
-    const char *words;
-    /* True if the target's fence names a later epoch than the group knows, as after the nodes'
-     * disks were restored from older copies. The group's state is then out of date, so Noctua
-     * doesn't treat the target's DNS records as wrong. */
-    bool is_newer;
-    /* True if the leader has read a config of the replica set that is older than Noctua's last
-     * forced config. That means that the answers came from the old side: the members that the
-     * forced config left out. */
-    bool of_old_side;
-    /* Says whether the replica set has a cluster-wide write concern. Other targets don't use it. */
-    enum mongo_concern write_concern;
-    enum target_kind kind;
-    /* What a person should do if the result is TARGET_FOREIGN or TARGET_ELSEWHERE. */
-    enum target_remedy remedy;
-    /* If the zone's records point to a region that isn't active, this is that region's name.
-     * Otherwise it is NULL or "". */
-    const char *points_to;
-    /* If a record's TTL differs from the TTL in the spec, this text describes the difference.
-     * Otherwise it is NULL or "". */
-    const char *ttl;
-};
-
-static inline bool target_points_elsewhere(const struct target_facts *target) {
-    return target->points_to != NULL && target->points_to[0] != '\0';
-}
-
 /* How long a service's open execution has been waiting, as this node has measured it. */
 struct waiting_facts {
     /* The index of the first step that is waiting although it should end quickly. Steps that
@@ -139,131 +67,6 @@ struct waiting_facts {
     uint64_t for_ms;
     /* How long the move as a whole has made no progress, as course_progress defines progress. */
     uint64_t stalled_ms;
-};
-
-/* The leader's last reading of one capacity, such as a Kubernetes Deployment, in one region. It
- * says how many copies of the service run there. */
-struct copies_facts {
-    uint64_t read_ms; /* when the capacity was read, on CLOCK_BOOTTIME */
-    /* The service's epoch at the time of the reading, or 0 if a move was still scaling this
-     * capacity up then. By comparing it with a move's epoch, a caller can tell whether the reading
-     * was taken after that move had scaled the capacity up. */
-    uint64_t epoch;
-    /* A text for people. It says why the numbers of copies couldn't be read, or what would keep
-     * Noctua from scaling the capacity up. It is "" if there is no problem. */
-    const char *words;
-    /* Warnings about what a person should check before the capacity is scaled up, one on each line.
-     * NULL if there are none. */
-    const char *caution;
-    /* The name of the tool or controller that last set the number of copies, or NULL if unknown. */
-    const char *manager;
-    /* The name and the value of the AWS quota that limits the copies. The name is NULL if no such
-     * quota is known. */
-    const char *vcpu_quota_name;
-    uint32_t vcpu_quota;
-    struct restart_strategy restart;
-    uint32_t asked, ready;
-    uint32_t least; /* the minimum of an autoscaler that is at work, or else `asked` */
-    /* The highest number of copies to which an autoscaler may scale this capacity. It is 0 if no
-     * autoscaler controls the number of copies. */
-    uint32_t scales_to;
-    /* True if the last attempt to read the capacity succeeded. */
-    bool known;
-    /* True if the number of ready copies couldn't be read. The field `ready` is then meaningless,
-     * but the field `asked` (the requested number of copies) is still valid. */
-    bool lacks_ready;
-    bool are_workers; /* the copies take no requests */
-    /* True if the copies take no requests, and nobody has lately asked for the service's lease. */
-    bool are_unheld_workers;
-};
-
-/* What the leader knows of a service's latch, apart from the content of its S3 object. To get the
- * last reading of the object, call facts->target with LATCH_NAME as the zone. */
-struct latch_facts {
-    /* Both flags come from the leader's last reading of the service's DNS zones. A latch needs each
-     * DNS record to be a Route 53 failover pair, which is a primary and a secondary record of the
-     * same name. `are_pairs` is true if all records are such pairs. `is_armed` is true if the latch
-     * controls which record of each pair Route 53 answers with. */
-    bool are_pairs, is_armed;
-    /* CLOCK_BOOTTIME at which this node last tested its permission to write the latch's S3 object;
-     * 0 if it never has. */
-    uint64_t write_ms;
-    /* The reason why this node can't write the latch's S3 object, or "" if it can. */
-    const char *write_error;
-    /* CLOCK_BOOTTIME at which the latch's Route 53 health checks were last read; 0 if never. */
-    uint64_t checks_ms;
-    /* How soon Route 53 should follow the latch, by the settings of those checks; 0 if unknown. */
-    uint64_t follows_ms;
-    /* A text that says what is wrong with the latch's health checks, or "" if nothing is. */
-    const char *checks_problem;
-    /* The reason why the last attempt to read those health checks failed, or "" if it succeeded. */
-    const char *checks_error;
-};
-
-/* The next thing to do in setting up a latch with `noctuactl dns prepare`. */
-enum latch_stage {
-    /* An AWS administrator must run the setup script (latch_survey_result.script). */
-    LATCH_NEEDS_ADMIN,
-    /* Noctua must write the latch's S3 object. */
-    LATCH_NEEDS_OBJECT,
-
-    /* The setup can't go on yet, for example because Route 53's checkers haven't read the S3
-     * object. latch_survey_result.words gives the reason. */
-    LATCH_WAITS,
-
-    LATCH_MAY_BE_ARMED,
-    LATCH_PREPARED
-};
-
-/* What the leader has found when it read everything about a latch for `noctuactl dns prepare`. */
-struct latch_survey_result {
-    enum latch_stage stage;
-    /* Tells people what the latch's setup still lacks, or what the setup is waiting for. */
-    char words[REASON_SIZE];
-
-    /* With LATCH_NEEDS_ADMIN, and with LATCH_PREPARED if the timer was asked for; else NULL. */
-    const char *script;
-    uint64_t follows_ms; /* how soon Route 53 should follow the latch */
-};
-
-/* If something couldn't be read, `error` says what, and `look` is NULL. Both pointers are valid
- * only during the callback. */
-typedef void (*latch_surveyed_cb)(void *context, const struct error *error,
-                                  const struct latch_survey_result *look);
-/* What the leader found when it last listed the S3 objects of a backup completely. A backup is one
- * item of the service's `backups` in the spec. */
-struct backup_facts {
-    /* When the leader listed the objects, on CLOCK_BOOTTIME. It is 0 before the first listing. */
-    uint64_t read_ms;
-    /* The number of backup objects found. The fields from `made_wall_ms` to `key` are valid only if
-     * there is at least one. */
-    uint64_t count;
-    uint64_t made_wall_ms;
-    /* The age that the newest object had when the bucket was listed, by S3's clock. */
-    uint64_t age_ms;
-    uint64_t size_bytes;
-    /* The median size of the few objects before the newest one. It is 0 if there are none. */
-    uint64_t usual_size_bytes;
-    /* Why the newest object may be no real backup, although it is like the few before it. */
-    enum backup_doubt {
-        BACKUP_NO_DOUBT,
-        /* Much larger objects with the same kind of name have stopped coming. */
-        BACKUP_SHRUNK,
-        /* Like BACKUP_SHRUNK, but the objects since then are too small to hold any data. */
-        BACKUP_EMPTIED,
-        /* Much larger objects with another kind of name are overdue. */
-        BACKUP_HIDDEN,
-        /* Objects arrive all the time, far more often than a backup is due. */
-        BACKUP_STREAM,
-    } doubt;
-    /* The age of the newest of those larger objects at the listing, and their median size. */
-    uint64_t larger_age_ms, larger_size_bytes;
-    /* The line of the spec that would select the larger objects, such as "suffix: .tar.gz", or ""
-     * if none is known. */
-    char selector[REASON_SIZE];
-    const char *key;
-    /* The reason why the last attempt to list the objects failed, or "" if it succeeded. */
-    const char *trouble;
 };
 
 /* Describes a failed delivery of a message. `receiver` names a receiver from the spec's `notify`
@@ -350,48 +153,16 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     uint64_t last_log_index; /* the index of the last entry in this node's Raft log */
     /* How many lines of the daemon's log output (standard error) were dropped. */
     uint64_t dropped_line_count;
-    /* The next callbacks return information that only the leader has. On other nodes they are
-     * NULL. Where they take a service, capacity, region or backup as a number, that number is an
-     * index in the spec.
-     *
-     * The first callback, `trouble`, returns why a step of the service's open operation makes no
-     * progress, or "" if no reason is known. */
-    const char *(*trouble)(const void *context, const char *service, uint32_t step);
-    /* Stores in *ret the leader's last reading of the service's DNS zone `zone`. If `zone` is NULL,
-     * it stores the last reading of the service's replica set. */
-    void (*target)(const void *context, const char *service, const char *zone,
-                   struct target_facts *ret);
-    /* Stores in *ret the leader's last reading of a capacity. Returns false if the capacity hasn't
-     * been read yet or the reading failed. The reason is then in ret->words. */
-    bool (*copies)(const void *context, uint32_t service, uint32_t capacity, uint32_t region,
-                   struct copies_facts *ret);
-    /* Returns why the current step of a run isn't done yet, or "" if no reason is known. */
-    const char *(*run_trouble)(const void *context, uint64_t number);
-    /* Adds the warnings about the service's DNS names that come from its zones. Returns false if a
-     * zone hasn't been read yet. */
-    bool (*names)(const void *context, uint32_t service, struct name_findings *findings);
-    void (*latch)(const void *context, uint32_t service, struct latch_facts *ret);
-    void (*dns)(const void *context, uint32_t service, struct dns_facts *ret);
-    void (*backup)(const void *context, uint32_t service, uint32_t backup,
-                   struct backup_facts *ret);
-    /* Passed as `context` to each of the callbacks from `trouble` to `backup`. */
-    const void *readings_context;
-    /* Returns what the leader's own probes of a check make doubtful. It also takes
-     * `readings_context`, and is NULL on other nodes. */
-    struct check_doubt (*check_doubt)(const void *context, uint32_t service, uint32_t region,
-                                      uint32_t check);
-    /* Returns the doubts about the CloudWatch alarm of a check, as the leader last read it. */
-    struct source_doubts (*alarm_doubts)(const void *context, uint32_t service, uint32_t region,
-                                         uint32_t check);
-    /* Returns what the leader's own program for a database warns of, or NULL. */
-    const struct database_warnings *(*database_warnings)(const void *context, uint32_t service,
-                                                         uint32_t database, uint32_t region);
-    /* Stores in *ret the result of the leader's last request of the service's `public_url`. Like
-     * the callbacks above, it gets `readings_context`, and is NULL on other nodes. */
-    void (*served)(const void *context, uint32_t service, struct served_facts *ret);
-    /* The alarms that are open on this node, as bit masks: one for the group, and one for each
-     * service. notify/alarms.c fills them in, and only when the facts are gathered for the HTTP
-     * endpoints. */
+    /* What the leader has read of outside systems. It is never NULL: on any other node, it points
+     * to `readings_none`. The functions facts_read_* below give its values. */
+    const struct readings *readings;
+    /* Filters the readings' texts if `for_http` is true, and is NULL otherwise. */
+    struct open_facts *open;
+    bool ignores_dns; /* dns_find_facts gives nothing */
+    /* The services whose lease a region may hold now, as bits. Only the leader knows them. */
+    uint64_t leased_services;
+    /* The alarms that have been raised on this node and haven't ended, as bit masks: one for the
+     * group, and one for each service. */
     uint64_t group_alarms, service_alarms[SERVICE_MAX];
     /* True if this node has nothing left to deliver about its alarms: every receiver has been
      * notified of each alarm that began, and of each alarm that ended. */
@@ -401,11 +172,6 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     struct {
         uint32_t no_quorum_ms, not_ready_ms, pause_forgotten_ms, primary_elsewhere_ms;
     } page_after;
-    /* Returns whether `alarm` has been raised for the service and hasn't ended yet. If `service` is
-     * "", it asks about the alarm for the whole group. The pointer is NULL if these facts don't
-     * include the state of the alarms. */
-    bool (*is_paged)(const void *context, enum alarm alarm, const char *service);
-    const void *paged_context;
     /* The leases that this node has. The array has SERVICE_MAX elements, but they aren't in the
      * order of the spec's services, so search it by the service's name. The pointer may be NULL. */
     const struct lease_facts *leases;
@@ -436,5 +202,27 @@ static inline uint64_t facts_age_ms(const struct facts *facts) {
 static inline bool facts_give_routes(const struct facts *facts) {
     return facts->was_caught_up || facts->repeats_routes;
 }
+
+/* Returns whether the alarm has been raised and hasn't ended yet. A `service` of NONE_INDEX asks
+ * about the alarm for the whole group. */
+static inline bool facts_has_alarm(const struct facts *facts, enum alarm alarm, uint32_t service) {
+    uint64_t alarms = service == NONE_INDEX ? facts->group_alarms : facts->service_alarms[service];
+    return (alarms & ALARM_BIT(alarm)) != 0;
+}
+
+/* --- the leader's readings --- */
+
+/* Each of these is the function of readings/readings.h for facts->readings and facts->state. For
+ * the HTTP port, it also removes what the texts quote from other systems. */
+struct target_facts facts_read_target(const struct facts *facts, uint32_t service,
+                                      const char *zone);
+struct copies_facts facts_read_copies(const struct facts *facts, uint32_t service,
+                                      uint32_t capacity, uint32_t region);
+struct latch_facts facts_read_latch(const struct facts *facts, uint32_t service);
+struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service);
+struct served_facts served_find_facts(const struct facts *facts, uint32_t service);
+struct backup_facts facts_read_backup(const struct facts *facts, uint32_t service, uint32_t backup);
+const char *facts_read_step_trouble(const struct facts *facts, uint32_t service, uint32_t step);
+const char *facts_read_run_trouble(const struct facts *facts, uint64_t number);
 
 #endif

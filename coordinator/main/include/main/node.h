@@ -79,6 +79,7 @@ struct noctuad { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by
     struct aws_session *aws; /* the credentials that all callers of AWS share */
     struct mongo_client *mongo;
     struct driver *drivers[TARGET_KIND_COUNT];
+    struct readings *readings; /* the pollers write it on every node, but only a leader shows it */
     struct observer observer;
     struct local_programs programs;
     struct waiting_steps waiting_steps;
@@ -227,8 +228,6 @@ void node_grant_leases(struct noctuad *node, const struct report *report);
 /* --- facts.c; `context` is the node --- */
 
 void node_facts(void *context, struct facts *ret);
-/* Adds what the rule for moves needs of the leader's readings. */
-void node_add_readings(const struct noctuad *node, struct policy_input *input);
 /* Like node_facts, but for the state `on_disk`, which was built from the whole log on this node's
  * disk and may include uncommitted entries. */
 void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret);

@@ -23,6 +23,7 @@
 
 struct driver;
 struct poller;
+struct readings;
 
 /* Converts a pointer to the structure of a periodic reading (such as struct inspector) into a
  * pointer to its poller, which is its first member. */
@@ -48,6 +49,7 @@ struct poller_options {
     uv_loop_t *loop;
     const struct clock *clock;
     struct proposer proposer;
+    struct readings *readings; /* the table for the findings (readings/table.h) */
     uint64_t every_ms; /* how often each thing is read: `inspect.every` of the configuration */
     struct driver *drivers[TARGET_KIND_COUNT]; /* the poller's owner closes them */
 };

@@ -18,8 +18,7 @@ struct cloudwatch_checks *cloudwatch_checks_create(const struct poller_options *
  * refer to the applied spec. */
 void cloudwatch_checks_configure(struct cloudwatch_checks *checks, struct probe_engine *engine,
                                  const struct probe_target *targets, uint32_t count);
-/* Returns the doubts about the last answer for the service's check with the index `check`. */
-struct source_doubts cloudwatch_checks_doubts(const struct cloudwatch_checks *checks,
-                                              uint32_t service, uint32_t region, uint32_t check);
+/* Writes the doubts about each alarm's last answer into the table of readings. The checks must have the applied spec. */
+void cloudwatch_checks_write_doubts(struct cloudwatch_checks *checks);
 
 #endif

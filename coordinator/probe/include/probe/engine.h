@@ -24,7 +24,7 @@
 #include "base/entropy.h"
 #include "base/error.h"
 #include "core/spec.h"
-#include "explain/check_doubt.h"
+#include "readings/check_doubt.h"
 #include "net/resolver.h"
 #include "probe/debounce.h"
 #include "probe/result.h"
@@ -86,6 +86,7 @@ struct probe_target {
 struct probe_check_view {
     const struct probe_target *target;
     const struct probe_debounce *debounce; /* state, runs, counts, last result with its times */
+    struct check_doubt doubt; /* why the check may hide a dead application, if it is up */
 };
 
 struct probe_engine_options {
@@ -136,11 +137,6 @@ void probe_engine_feed(struct probe_engine *engine, uint32_t service, uint32_t r
 /* False, ret_opinion untouched: there is no target of this (service, region). */
 bool probe_engine_opinion(const struct probe_engine *engine, uint32_t service, uint32_t region,
                           struct probe_opinion *ret_opinion);
-
-/* Returns why a critical check that passes may hide a dead application. The kind is
- * DOUBT_NOT_PASSING if there is no such check, or if it isn't up. */
-struct check_doubt probe_engine_doubt(const struct probe_engine *engine, uint32_t service,
-                                      uint32_t region, const char *check);
 
 /* Visits every check, in the order of service, region and name. A view is valid only during its
  * visit. */

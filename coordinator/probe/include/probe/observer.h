@@ -6,12 +6,15 @@
 #ifndef PROBE_OBSERVER_H
 #define PROBE_OBSERVER_H
 
+#include "config/config.h"
+#include "core/policy.h"
 #include "core/proposer.h"
-#include "explain/facts.h"
 #include "probe/cloudwatch_checks.h"
 #include "probe/control.h"
 #include "probe/engine.h"
 #include "probe/mongo.h"
+#include "readings/probes.h"
+#include "readings/readings.h"
 
 /* The value of `spec_index` while the probes aren't configured for any committed spec. */
 #define OBSERVER_NO_SPEC UINT64_MAX
@@ -110,8 +113,10 @@ void observer_share_rosters(struct observer *observer, bool leads);
 void observer_report_sets(const struct observer *observer, struct report *report);
 void observer_find_primaries(const struct observer *observer,
                              struct primary_facts ret[SERVICE_MAX]);
-/* Fills in the last result of each check. The results stay valid until the next call. */
-void observer_fill_facts(struct observer *observer, struct facts *facts);
+/* Returns the last result of each check. The array stays valid until the next call. */
+const struct probe_facts *observer_list_probes(struct observer *observer, uint32_t *ret_count);
+/* Writes the doubts about all checks and their CloudWatch alarms into the table of readings. */
+void observer_write_doubts(const struct observer *observer, struct readings *readings);
 void observer_finish(struct observer *observer);
 
 #endif

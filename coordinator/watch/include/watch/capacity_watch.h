@@ -8,7 +8,6 @@
 #include <stdint.h>
 
 #include "driver/capacity.h"
-#include "explain/facts.h"
 #include "poller/poller.h"
 #include "watch/vcpu_watch.h"
 
@@ -20,10 +19,5 @@ struct capacity_watch;
  * limits that workload. `quotas` may be NULL. */
 struct capacity_watch *capacity_watch_create(const struct poller_options *options,
                                              struct vcpu_watch *quotas);
-/* Fills in `ret` with the latest reading of one capacity (a workload such as an ECS service) in one
- * region. `service`, `capacity` and `region` are indexes in the current spec. ret->read_ms is 0 if
- * this node isn't the leader, or has no reading under the current spec. */
-void capacity_watch_find_facts(const struct capacity_watch *watch, uint32_t service,
-                               uint32_t capacity, uint32_t region, struct copies_facts *ret);
 
 #endif

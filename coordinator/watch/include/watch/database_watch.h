@@ -18,9 +18,5 @@ struct database_watch *database_watch_create(const struct poller_options *option
 /* Copies this node's readings into its report, which must be for the current spec. The first call
  * after a change of the spec also starts the readings of new databases. */
 void database_watch_add_to_report(struct database_watch *watch, struct report *report);
-/* Returns what this node's program has last warned of, or NULL. */
-const struct database_warnings *database_watch_warnings(const struct database_watch *watch,
-                                                        uint32_t service, uint32_t database,
-                                                        uint32_t region);
 
 #endif

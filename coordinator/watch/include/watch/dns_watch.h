@@ -13,8 +13,5 @@ struct dns_watch;
 
 /* Creates the poller (poller/poller.h). */
 struct dns_watch *dns_watch_create(const struct poller_options *options);
-/* Fills in the findings about the service with this index in the spec. The pointer in *ret is valid
- * until control returns to the event loop. */
-void dns_watch_find(const struct dns_watch *watch, uint32_t service, struct dns_facts *ret);
 
 #endif

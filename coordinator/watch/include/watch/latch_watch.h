@@ -13,10 +13,10 @@
 
 #include <stdint.h>
 
+#include "core/dns.h"
 #include "core/state.h"
 #include "driver/latch.h"
-#include "explain/facts.h"
-#include "watch/inspector.h"
+#include "readings/latch_survey.h"
 #include "watch/reach_watch.h"
 
 struct latch_watch;
@@ -27,10 +27,6 @@ struct latch_watch *latch_watch_create(const struct poller_options *options,
 /* Returns a bitmask, by index in the spec, of the services whose latch object this node couldn't
  * write in its last test. */
 uint64_t latch_watch_unwritable(const struct latch_watch *watch);
-/* Gives what this node knows of the service's latch, including what the inspector has read of the
- * service's failover pairs. */
-void latch_watch_find_facts(const struct latch_watch *watch, const struct inspector *inspector,
-                            uint32_t service, struct latch_facts *ret);
 
 /* Reads the service's zones, latch object and health checks afresh, and passes to on_looked how far
  * the latch's setup has got (enum latch_stage). The service must have a latch, and be active in its

@@ -29,18 +29,14 @@ void name_watch_take(struct name_watch *watch, const struct zone_view *view);
 
 typedef void (*name_survey_cb)(void *context);
 
-/* Reads the service's zones now, and looks for problems with its DNS names; name_watch_find returns
- * the warnings. The callback is called exactly once, when the warnings are complete or
+/* Reads the service's zones now, and looks for problems with its DNS names for the table of
+ * readings. The callback is called exactly once, when the warnings are complete or
  * NAME_SURVEY_MS has passed, and never from inside this call. While any service is moving, no zone
  * is read, because the DNS provider limits the rate of requests, and the move's requests must not
  * be delayed. */
 void name_watch_survey(struct name_watch *watch, uint32_t service, name_survey_cb on_done,
                        void *context);
 
-/* Adds the latest warnings about the service's zones to `findings`. Returns false if any of the
- * zones hasn't been examined under the current spec. */
-bool name_watch_find(const struct name_watch *watch, uint32_t service,
-                     struct name_findings *findings);
 /* Returns the name to which a zone's aliases lead the host of `public_url`; a resolver doesn't show
  * aliases. Returns "" if the host is no alias, and NULL if that isn't known, as in a large zone. */
 const char *name_watch_find_alias(const struct name_watch *watch, uint32_t service);

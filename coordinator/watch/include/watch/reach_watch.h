@@ -29,7 +29,9 @@
 
 struct reach_watch;
 
-/* Creates the poller (poller/poller.h). Run the poller each second; nothing else starts a test. */
+/* Creates the poller (poller/poller.h). Run the poller each second; nothing else starts a test.
+ * The leader tests a service's zones every few seconds while the rule for moves needs to know
+ * whether they answer (rule_needs_dns). */
 struct reach_watch *reach_watch_create(const struct poller_options *options);
 
 /* Fills `ret` with wrapper drivers. Each forwards its requests to the real driver, and tells the
@@ -47,10 +49,6 @@ void reach_watch_compare_report(struct reach_watch *watch, const struct report *
  * tests only one. */
 const struct reach_record *reach_watch_find_latch_test(const struct reach_watch *watch,
                                                        uint32_t service);
-/* Tells the rule for moves whether the APIs of the service's zones and latch answer. The leader
- * tests those zones every few seconds while the rule needs to know (rule_needs_dns). */
-void reach_watch_read_dns(const struct reach_watch *watch, uint32_t service,
-                          struct service_readings *ret);
 /* Adds this node's results for network paths to report->routes. It adds each path that fails on
  * this node. On a follower, it also adds each path that the leader can't use, if tests have proved
  * that the follower can. */

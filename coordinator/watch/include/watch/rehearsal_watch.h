@@ -15,8 +15,5 @@ struct rehearsal_watch;
 /* Creates the poller (poller/poller.h). Unless `may_write` is true, it only checks signatures. */
 struct rehearsal_watch *rehearsal_watch_create(const struct poller_options *options,
                                                bool may_write);
-/* Fills in the findings about each zone of the service with this index in the spec. */
-void rehearsal_watch_find(const struct rehearsal_watch *watch, uint32_t service,
-                          struct zone_rehearsal ret[ZONE_MAX]);
 
 #endif

@@ -18,14 +18,5 @@ struct served_watch *served_watch_create(const struct poller_options *options,
                                          const struct url_client *client,
                                          const struct url_watch *regions,
                                          const struct name_watch *names);
-/* Fills in `ret` with the result of the latest test of whether a service's users are being served.
- * `service` is an index in the spec. A result is discarded when the spec, the leader, the service's
- * epoch (move number) or its active region changes, and when an outage begins or ends. So the
- * result never dates from before such an event. */
-void served_watch_find(const struct served_watch *watch, uint32_t service,
-                       struct served_facts *ret);
-/* Fills in where a resolver has last led the host of the service's `public_url`. */
-void served_watch_find_way(const struct served_watch *watch, uint32_t service,
-                           struct public_way *ret);
 
 #endif

@@ -6,15 +6,11 @@
 
 #include "aws/vcpu_quota.h"
 #include "poller/poller.h"
+#include "readings/table.h"
 
 /* The minimum time between AWS's answer about one vCPU quota and the next such request. This is
  * also the poller's tick interval. */
 #define VCPU_WATCH_GAP_MS 1000
-
-struct vcpu_reading {
-    const char *name; /* the quota's name, for people */
-    uint32_t vcpus;   /* VCPU_UNKNOWN before the first answer, or if the node may not read it */
-};
 
 struct aws_session;
 struct vcpu_watch;
@@ -26,6 +22,6 @@ struct vcpu_watch *vcpu_watch_create(const struct poller_options *options, struc
  * last reading is recent. Returns a pointer to the reading, which the watch updates in place and
  * which stays valid as long as the watch exists. Returns NULL if the pool has no quota, or if the
  * watch already tracks too many quotas. */
-const struct vcpu_reading *vcpu_watch_want(struct vcpu_watch *watch, const struct vcpu_pool *pool);
+const struct quota_reading *vcpu_watch_want(struct vcpu_watch *watch, const struct vcpu_pool *pool);
 
 #endif

@@ -20,11 +20,6 @@ struct backup_verdict {
     bool is_unread;
 };
 
-/* Returns how often a backup is due. For a schedule, that is a day, a week or four weeks. */
-uint64_t backup_period_ms(const struct spec_backup *spec);
-/* Returns whether at `wall_ms` there should be a newer backup than one made at `made_wall_ms`. */
-bool backup_is_overdue(const struct spec_backup *spec, uint64_t made_wall_ms, uint64_t wall_ms);
-
 void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
                   struct backup_verdict *ret);
 

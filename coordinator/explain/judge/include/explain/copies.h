@@ -8,12 +8,6 @@
 #include "explain/concern.h"
 #include "explain/facts.h"
 
-/* Returns the leader's last reading of how many copies (pods, tasks or instances) of this capacity
- * run in the region. A follower has no readings. On a follower, the result's member `known` is
- * therefore false, and its member `words` has a text that says why. */
-struct copies_facts facts_read_copies(const struct facts *facts, uint32_t service,
-                                      uint32_t capacity, uint32_t region);
-
 /* Returns a JSON array with an object for each capacity of the service. The object has the number
  * of copies (pods, tasks or instances) that a move would want in its destination. For each region,
  * it also has how many copies the region is set to run, and how many of them are ready. */

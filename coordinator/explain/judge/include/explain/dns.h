@@ -9,18 +9,7 @@
 
 #include "explain/facts.h"
 #include "explain/preview.h"
-
-/* Returns whether the latch is armed, which means that it decides where the DNS records send users.
- * The answer normally comes from the leader's last reading of the records. That reading may not
- * show the pairs of failover records that a latch needs, for example because the zone couldn't be
- * read. The answer then comes from the committed state. */
-static inline bool dns_latch_is_armed(const struct service *service,
-                                      const struct latch_facts *latch) {
-    return latch->is_armed || (service->armed && !latch->are_pairs);
-}
-
-/* Returns the leader's DNS facts about the service. They are empty on other nodes. */
-struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service);
+#include "readings/dns_follows.h"
 
 /* Returns a failing Route 53 health check of the region's record sets, or NULL if none is known.
  * Always returns NULL for a cold standby (a region scaled to zero), whose health check is expected

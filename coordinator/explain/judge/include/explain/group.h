@@ -47,12 +47,6 @@ const struct report *facts_node_report(const struct facts *facts, uint32_t node)
  * such a report may not match the current spec. */
 const struct report *facts_current_report(const struct facts *facts, uint32_t node);
 
-/* Returns the leader's last reading of one of the service's targets. `zone` selects the target: a
- * zone's ID, LATCH_NAME for the latch, or NULL for the replica set. On a follower, the returned
- * reading has the result TARGET_NOT_READ. */
-struct target_facts facts_read_target(const struct facts *facts, uint32_t service,
-                                      const char *zone);
-
 /* Returns whether `status` should show the service as "moving". A service with an open operation is
  * shown as moving, except in two cases. In the first, the active region is suspected of being down,
  * and an automatic failover would be allowed to replace the operation. In the second, the operation

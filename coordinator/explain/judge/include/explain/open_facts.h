@@ -17,7 +17,6 @@
  * open_facts_init. */
 struct open_facts {
     struct facts facts;
-    const struct facts *full;
     struct arena texts;
     struct set_checks *checks[SERVICE_MAX];
 };

@@ -7,9 +7,6 @@
 #include "explain/concern.h"
 #include "explain/facts.h"
 
-/* Returns the leader's last request for the service's `public_url`; SERVED_OFF on other nodes. */
-struct served_facts served_find_facts(const struct facts *facts, uint32_t service);
-
 /* Returns the result of the leader's last request for the service's `public_url`, as the JSON
  * object {result, text, age_ms}. Returns NULL if the service has no `public_url`, or if this node
  * isn't the leader. */

@@ -9,6 +9,7 @@
 #include "base/advice.h"
 #include "base/buffer.h"
 #include "base/clock.h"
+#include "base/duration.h"
 #include "base/number.h"
 #include "explain/facts.h"
 
@@ -61,10 +62,7 @@ static inline bool is_recent(const struct facts *facts, uint64_t wall_ms, uint64
 }
 
 /* Formats a duration for people, rounded down: "420ms", "1.8s", "44s", "3m20s", "2h5m", "3d". */
-#define DURATION_TEXT_SIZE 32
 char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
-/* Like document_duration, but without fractions of a second. */
-char *document_whole_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
 
 /* Writes the command that ends the veto, pause or maintenance, and returns `command`. */
 const char *document_end_command(const struct override *held, char command[ADVICE_SIZE]);
@@ -82,8 +80,8 @@ char *document_digits(uint64_t number, char text[DIGITS_SIZE]);
 
 /* These macros call the functions above with a buffer of their own. Each result is valid until the
  * enclosing block ends. */
-#define DURATION_OF(ms) document_duration((ms), (char[DURATION_TEXT_SIZE]){""})
-#define WHOLE_DURATION_OF(ms) document_whole_duration((ms), (char[DURATION_TEXT_SIZE]){""})
+#define DURATION_OF(ms) duration_format((ms), (char[DURATION_TEXT_SIZE]){""})
+#define WHOLE_DURATION_OF(ms) duration_format_whole((ms), (char[DURATION_TEXT_SIZE]){""})
 #define CLOCK_OF(wall_ms) document_clock((wall_ms), (char[CLOCK_TEXT_SIZE]){""})
 #define CLOCK_OR_DATE_OF(facts, wall_ms)                                                           \
     document_clock_or_date((facts), (wall_ms), (char[CLOCK_TEXT_SIZE]){""})

@@ -1,8 +1,8 @@
 /* A doubt is a reason to believe that a passing check would also pass if the application were dead.
  * The probes look for such reasons in the answers that they get (probe/doubt.h), and `noctuactl
  * ready` warns about them. A doubt never changes a node's vote. */
-#ifndef EXPLAIN_CHECK_DOUBT_H
-#define EXPLAIN_CHECK_DOUBT_H
+#ifndef READINGS_CHECK_DOUBT_H
+#define READINGS_CHECK_DOUBT_H
 
 #include <stdint.h>
 
