@@ -17,6 +17,8 @@
 #include "core/move.h"
 #include "core/steady.h"
 #include "test_point.h"
+#include "readings/reports.h"
+#include "readings/tries.h"
 
 /* For the first SOON_MS of a step, the replicas are counted every LOOK_SOON_MS, because most of
  * them start within seconds. After that they are counted every LOOK_LATER_MS. */
@@ -177,19 +179,19 @@ static void continue_scaling_up(struct task *task, uint32_t service,
 }
 
 bool task_holds_lowering(struct task *task, uint32_t service) {
-    const struct executor_options *options = &task->executor->options;
+    const struct state *state = executor_state(task->executor);
+    const struct execution *execution = &state->services[service].execution;
     char why[REASON_SIZE];
     uint64_t waited_ms = task_tried_ms(task);
-    enum lowering_verdict verdict = options->judge_lowering(options->context, service, why);
-    if (verdict == LOWERING_AWAITS_DNS && waited_ms < DNS_READ_MS) {
+    enum dns_use use = readings_judge_dns_use(task->executor->options.readings, state, service, execution->to, why);
+    if (use == DNS_IS_UNREAD && waited_ms < DNS_READ_MS) {
         task_begin(task);
         (void)TEXT_COPY(task->trouble, why);
         task_end(task, TASK_WAIT_MS);
         return true;
     }
     /* A person may know where users are although DNS can't be read. Noctua doesn't. */
-    bool is_own = executor_state(task->executor)->services[service].execution.is_of_try;
-    if (verdict == LOWERING_HARMS || (verdict != LOWERING_IS_SAFE && is_own)) {
+    if (use == DNS_LEADS_THERE || (use != DNS_LEADS_HOME && execution->is_of_try)) {
         task_begin(task);
         task_propose_outcome(task, service, STEP_REFUSED, why);
         return true;
@@ -461,6 +463,18 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
     (void)text_clean(text);
 }
 
+/* Appends which check fails in the region of the open try, and why. */
+static void say_failing_check(const struct executor *executor, uint32_t service, char text[REASON_SIZE]) {
+    const struct state *state = executor_state(executor);
+    struct policy_input input;
+    executor->options.policy_input(executor->options.context, &input);
+    const struct report_opinion *worst = reports_worst_opinion(state, &input, service, state->services[service].execution.to);
+    if (worst != NULL) {
+        (void)text_append(text, REASON_SIZE, ": %s: %s", worst->worst_check, worst->worst_code);
+        (void)text_clean(text);
+    }
+}
+
 /* Called when the move has stopped waiting for more replicas. Normally ends the step `capacity` as
  * done. But capacity_objection may give a reason why the move must not go on, for example that a
  * cold standby's checks don't pass. The step then keeps waiting, and may end as refused once `late`
@@ -478,11 +492,10 @@ static void end_waiting(struct task *task, uint32_t service, bool late, const ch
         task->trouble[0] = '\0';
         task_propose_outcome(task, service, STEP_DONE, missing);
     } else if (late && may_end) {
-        const struct executor_options *options = &task->executor->options;
         char why[REASON_SIZE];
         (void)TEXT_COPY(why, objection);
         if (s->execution.kind == EXECUTION_TRY) {
-            options->say_failing_check(options->context, service, why);
+            say_failing_check(task->executor, service, why);
         }
         task_propose_outcome(task, service, STEP_REFUSED, why);
     } else {

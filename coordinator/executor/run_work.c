@@ -11,12 +11,15 @@
 
 #include "base/allocate.h"
 #include "base/text.h"
+#include "core/order.h"
 #include "core/pending.h"
 #include "core/run_nodes.h"
 #include "driver/capacity.h"
 #include "driver/target_of.h"
 #include "run_programs.h"
 #include "test_point.h"
+#include "readings/policy.h"
+#include "readings/tries.h"
 
 #define HTTP_TIMEOUT_MS 5000
 #define ACT_WITHIN_MS 10000
@@ -304,6 +307,27 @@ static bool condition_has_held(struct work *work, const struct spec_run_step *st
 
 /* --- moves and messages --- */
 
+/* Builds the move or try that the run's current step asks for. Returns false if it can't begin now,
+ * and then says why in work->trouble. */
+static bool plan_move(struct work *work, const struct run *run, struct command_move *ret) {
+    const struct runs_options *options = &work->runs->options;
+    const struct state *state = runs_state(work->runs);
+    uint32_t service = state_find_service(state, run->service);
+    struct policy_input input;
+    options->policy_input(options->context, &input);
+    readings_find_dns_obstacles(options->readings, state, service, &input.readings[service]);
+    if (!order_of_run(state, &input, run, ret, work->trouble)) {
+        return false;
+    }
+    char why[TRY_OBSTACLE_SIZE];
+    if (readings_forbid_operation(options->readings, state, service, ret->kind,
+                                  spec_find_region(&state->spec, ret->to), why)) {
+        (void)snprintf(work->trouble, sizeof work->trouble, "%.*s", REASON_SIZE - 1, why);
+        return false;
+    }
+    return true;
+}
+
 /* Begins a runbook step that moves the service or tries a standby, by proposing one log entry that
  * both starts the step and opens the move. When the move ends, state_apply ends the step. */
 static void begin_move(struct work *work, const struct run *run, const struct service *service) {
@@ -319,7 +343,7 @@ static void begin_move(struct work *work, const struct run *run, const struct se
         work_propose_phase(work, RUN_STEP_DONE, "it was active there already");
     } else if (now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
         work_propose_phase(work, RUN_STEP_FAILED, work->trouble);
-    } else if (options->plan_move(options->context, run, &start.move, work->trouble)) {
+    } else if (plan_move(work, run, &start.move)) {
         propose_step(work, &start);
     }
 }

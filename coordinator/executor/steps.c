@@ -18,10 +18,48 @@
 
 /* --- steps that send nothing and only wait: `lease`, `capacity` and `writable` --- */
 
-static void await_databases(struct task *task, uint32_t service) {
+static void say_wrong_role(struct task *task, const char *database, const char *region, const struct database_reading *reading) {
+    (void)TEXT_APPEND(task->trouble, "after before_switch, %s in %s is %s", database, region, database_role_text(reading->role));
+    if (database_has_obstacle(reading)) {
+        (void)TEXT_APPEND(task->trouble, " (%s)", reading->obstacle);
+    }
+    (void)text_clean(text_make_line(task->trouble));
+}
+
+/* Returns whether every watched database has been read as primary in the destination since the step
+ * began. Otherwise says in task->trouble what the step waits for. */
+static bool databases_are_writable(struct task *task, uint32_t service) {
     const struct executor_options *options = &task->executor->options;
+    const struct state *state = executor_state(task->executor);
+    const struct spec_service *spec = &state->spec.services[service];
+    const struct execution *execution = &state->services[service].execution;
+    struct policy_input input;
+    options->policy_input(options->context, &input);
+    /* A failover can't wait for an old primary that it may be unable to reach. */
+    bool must_be_alone = execution->kind == EXECUTION_SWITCHOVER;
+    task->trouble[0] = '\0';
+    for (uint32_t d = 0; d < spec->database_count; d++) {
+        struct database_view view;
+        database_merge_view(state, &input, service, d, &view);
+        const struct database_reading *there = &view.regions[execution->to];
+        uint32_t others = view.primaries & ~(UINT32_C(1) << execution->to);
+        if (there->began_index < task_step(task, service)->start_index) {
+            (void)TEXT_COPY(task->trouble, "the databases are being read again");
+            return false;
+        }
+        if (there->role != DATABASE_PRIMARY || (must_be_alone && others != 0)) {
+            uint32_t region =
+                there->role != DATABASE_PRIMARY ? execution->to : (uint32_t)__builtin_ctz(others);
+            say_wrong_role(task, spec->databases[d].name, region_name(state, region), &view.regions[region]);
+            return false;
+        }
+    }
+    return true;
+}
+
+static void await_databases(struct task *task, uint32_t service) {
     task_begin(task);
-    if (options->is_writable(options->context, service, task->trouble)) {
+    if (databases_are_writable(task, service)) {
         task_propose_outcome(task, service, STEP_DONE, "");
     } else {
         task_end(task, TASK_WAIT_MS);

@@ -11,10 +11,6 @@
 #include "base/log.h"
 #include "base/text.h"
 #include "core/rule.h"
-#include "explain/checks.h"
-#include "explain/databases.h"
-#include "explain/tries.h"
-#include "explain/preview.h"
 #include "readings/policy.h"
 #include "readings/table.h"
 
@@ -51,7 +47,8 @@ static void add_inspections(void *context, struct policy_input *input) {
     readings_fill_policy_input(node->readings, node->state, input);
     for (uint32_t s = 0; s < node->state->spec.service_count; s++) {
         if (rule_is_needed(node->state, s) && executor_has_read_change(node->executor, s)) {
-            input->readings[s].left_regions |= ~(UINT32_C(1) << node->state->services[s].execution.to);
+            input->readings[s].left_regions |=
+                ~(UINT32_C(1) << node->state->services[s].execution.to);
         }
     }
     input->states_differ = replica_find_difference(node->replica, &input->difference_index);
@@ -62,52 +59,14 @@ static const struct report *find_node_report(void *context, uint64_t node_id) {
     return leader_report(node->leader, node_id);
 }
 
-static bool plan_for_run(void *context, const struct run *run, struct command_move *ret,
-                         char why[REASON_SIZE]) {
-    struct facts facts;
-    node_facts(context, &facts);
-    return preview_run_move(&facts, run, ret, why);
-}
-
 static uint64_t lease_wait_ms(void *context, uint32_t service) {
     const struct noctuad *node = context;
     return leases_wait_ms(&node->leases, node->state, service, clock_boottime_ms(node->clock));
 }
 
-static bool is_writable(void *context, uint32_t service, char why[REASON_SIZE]) {
-    struct facts facts;
-    char text[CONCERN_TEXT_SIZE] = "";
-    node_facts(context, &facts);
-    bool is = databases_are_writable(&facts, service, text);
-    (void)snprintf(why, REASON_SIZE, "%.*s", REASON_SIZE - 1, text);
-    (void)text_clean(why);
-    return is;
-}
-
-static enum lowering_verdict judge_lowering(void *context, uint32_t service,
-                                            char why[REASON_SIZE]) {
-    static const enum lowering_verdict verdicts[] = {[DNS_LEADS_HOME] = LOWERING_IS_SAFE,
-                                                     [DNS_LEADS_THERE] = LOWERING_HARMS,
-                                                     [DNS_IS_UNREAD] = LOWERING_AWAITS_DNS,
-                                                     [DNS_IS_IN_DOUBT] = LOWERING_IS_IN_DOUBT};
-    struct facts facts;
-    char text[CONCERN_TEXT_SIZE] = "";
-    node_facts(context, &facts);
-    enum dns_use use =
-        tries_judge_dns(&facts, service, facts.state->services[service].execution.to, text);
-    (void)snprintf(why, REASON_SIZE, "%.*s", REASON_SIZE - 1, text);
-    return verdicts[use];
-}
-
-static void say_failing_check(void *context, uint32_t service, char text[REASON_SIZE]) {
-    struct facts facts;
-    node_facts(context, &facts);
-    const struct report_opinion *worst =
-        facts_worst_opinion(&facts, service, facts.state->services[service].execution.to);
-    if (worst != NULL && worst->worst_check[0] != '\0') {
-        (void)text_append(text, REASON_SIZE, ": %s: %s", worst->worst_check, worst->worst_code);
-        (void)text_clean(text);
-    }
+static void policy_input(void *context, struct policy_input *ret) {
+    const struct noctuad *node = context;
+    (void)leader_input(node->leader, ret);
 }
 
 static bool send_run_message(void *context, const struct run *run, runs_message_sent_cb on_told,
@@ -413,8 +372,8 @@ static void start_pollers(struct noctuad *node) {
     struct poller_options options = {.loop = node->loop,
                                      .clock = node->clock,
                                      .proposer = {propose, current_state, node},
-.readings = node->readings,
-.every_ms = node->config.inspect.every_ms};
+                                     .readings = node->readings,
+                                     .every_ms = node->config.inspect.every_ms};
     const struct url_client urls = {.loop = node->loop,
                                     .clock = node->clock,
                                     .name_server = node->config.inspect.name_server,
@@ -463,9 +422,7 @@ static void start_workers(struct noctuad *node) {
         .readings = node->readings,
         .tick_proposed_ms = tick_proposed_ms,
         .lease_wait_ms = lease_wait_ms,
-        .is_writable = is_writable,
-        .judge_lowering = judge_lowering,
-        .say_failing_check = say_failing_check,
+        .policy_input = policy_input,
         .context = node,
     };
     struct runs_options runs = {
@@ -475,7 +432,7 @@ static void start_workers(struct noctuad *node) {
         .readings = node->readings,
         .boot = node->boot,
         .report = find_node_report,
-        .plan_move = plan_for_run,
+        .policy_input = policy_input,
         .tell = send_run_message,
         .context = node,
     };

@@ -10,6 +10,7 @@
 #include "explain/preview.h"
 #include "explain/tries.h"
 #include "explain/words.h"
+#include "readings/tries.h"
 #include "server_private.h"
 
 /* What the request says about a move. The rest comes from the plan. */
@@ -215,8 +216,8 @@ static bool preview_or_refuse(struct operator_request *request, const struct fac
         refuse_by_gates(request, facts, ret);
         return false;
     }
-    char why[CONCERN_TEXT_SIZE];
-    if (tries_say_obstacle(facts, ret, why)) {
+    char why[TRY_OBSTACLE_SIZE];
+    if (readings_forbid_operation(facts->readings, facts->state, ret->service, ret->kind, ret->to, why)) {
         return request_fail(request, EXIT_CODE_REFUSED, "GATE", "%s can't be %s now: %s",
                             region_name(facts->state, ret->to),
                             ret->kind == EXECUTION_TRY ? "tried" : "lowered", why);

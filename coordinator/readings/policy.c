@@ -44,16 +44,27 @@ static void add_copies(const struct readings *readings, const struct state *stat
     ret->unread_regions |= (uint32_t)has_failed << region;
 }
 
+void readings_find_dns_obstacles(const struct readings *readings, const struct state *state,
+                                 uint32_t service, struct service_readings *ret) {
+    ret->cannot_sign = readings_find_unsigned_zone(readings, state, service) != NULL;
+    ret->refused_regions = 0;
+    for (uint32_t r = 0; r < state->spec.region_count; r++) {
+        if (spec_may_serve(&state->spec, service, r) &&
+            !readings_dns_can_follow(readings, state, service, r)) {
+            ret->refused_regions |= region_bit(r);
+        }
+    }
+}
+
 static struct service_readings read_service(const struct readings *readings,
                                             const struct state *state, uint32_t service,
                                             uint64_t now_ms) {
-    struct service_readings ret = {
-        .left_regions = readings_dns(readings, state, service).answers.left_regions,
-        .cannot_sign = readings_find_unsigned_zone(readings, state, service) != NULL};
+    struct service_readings ret = {.left_regions =
+                                       readings_dns(readings, state, service).answers.left_regions};
+    readings_find_dns_obstacles(readings, state, service, &ret);
     add_reach(&readings_find_row(readings, state, service)->of_spec.reach, now_ms, &ret);
     for (uint32_t r = 0; r < state->spec.region_count; r++) {
         if (spec_may_serve(&state->spec, service, r)) {
-            ret.refused_regions |= (uint32_t)!readings_dns_can_follow(readings, state, service, r) << r;
             add_copies(readings, state, service, r, &ret);
         }
     }

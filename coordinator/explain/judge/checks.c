@@ -11,58 +11,12 @@
 #include "explain/group.h"
 #include "explain/replica_set.h"
 #include "explain/words.h"
+#include "readings/reports.h"
 
 /* For this long after a new spec was committed, a node may have no opinions for a harmless reason:
  * it hasn't applied the spec yet, or hasn't finished the first probes of the spec's checks. */
 #define SPEC_IS_NEW_MS 10000
 #define UNTESTED_PAGE_AFTER_MS 45000
-
-/* Some result codes of probes (see probe/result.h) mean that the node can't carry out the check
- * until a person fixes something. This table lists those codes, each with an explanation for that
- * person. */
-static const struct probe_reason {
-    /* `words` is the explanation of `code`. If the code is about a file, the explanation is printed
-     * after the file's name, as in "ca.pem isn't there". */
-    const char *code, *words;
-    bool passes; /* the check passes without having tested the answer */
-} reasons[] = {
-    {"ca_missing", "isn't there (`ca`)", false},
-    {"ca_file", "can't be used as `ca`: event probe_file in the node's log says why", false},
-    {"cert_missing", "isn't there (`cert`)", false},
-    {"cert_file", "can't be used as `cert`: event probe_file in the node's log says why", false},
-    {"key_missing", "isn't there (`key`)", false},
-    {"key_file", "can't be used as `key`: event probe_file in the node's log says why", false},
-    {"key_encrypted", "is encrypted: write it without a passphrase", false},
-    {"key_other", "doesn't belong to the certificate in `cert`", false},
-    {"secret",
-     "a secret in its `headers` can't be read: event probe_file in the node's log says "
-     "why",
-     false},
-    {"compressed",
-     "only the status is tested, because the answer is compressed: let the server honour "
-     "`Accept-Encoding: identity`",
-     true},
-    {"too_large",
-     "only the status is tested, because the answer is too large: keep its headers and its body "
-     "below 64 KiB each",
-     true},
-    {"throttled",
-     "the probes get status 429, which is ignored while `public_url` works: exempt the nodes from "
-     "the rate limit",
-     true},
-    /* Only a replica set's check has these two, and replica_set.c explains them. */
-    {"credentials", "", false},
-    {"auth", "", false},
-};
-
-static const struct probe_reason *find_reason_by_code(const char *code) {
-    for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
-        if (text_equal(reasons[i].code, code)) {
-            return &reasons[i];
-        }
-    }
-    return NULL;
-}
 
 /* Returns the opinion that `node` has reported of the service in the region. Returns NULL if the
  * local node has no report from `node`, or if that report was made under another spec than the
@@ -75,19 +29,8 @@ static const struct report_opinion *reported_opinion(const struct facts *facts, 
 
 const struct report_opinion *facts_worst_opinion(const struct facts *facts, uint32_t service,
                                                  uint32_t region) {
-    const struct report_opinion *worst = NULL;
-    const struct report_opinion *unmade = NULL;
-    for (uint32_t n = 0; n < facts->state->node_count; n++) {
-        const struct report_opinion *opinion = reported_opinion(facts, n, service, region);
-        if (opinion == NULL || opinion->worst_check[0] == '\0') {
-            continue;
-        }
-        if (opinion->failing_ms > 0 && (worst == NULL || opinion->failing_ms > worst->failing_ms)) {
-            worst = opinion;
-        }
-        unmade = find_reason_by_code(opinion->worst_code) != NULL ? opinion : unmade;
-    }
-    return worst != NULL ? worst : unmade;
+    struct policy_input own;
+    return reports_worst_opinion(facts->state, facts_policy_input(facts, &own), service, region);
 }
 
 json_t *document_worst_check(const struct facts *facts, uint32_t service, uint32_t region) {
@@ -136,7 +79,7 @@ bool facts_awaits_probes(const struct facts *facts, uint32_t service, uint32_t r
         const struct report_opinion *opinion = reported_opinion(facts, n, service, region);
         if (facts->state->services[service].opinions[region][n].value == OPINION_UNKNOWN &&
             facts_node_is_probing(facts, n, service, region) &&
-            (opinion == NULL || find_reason_by_code(opinion->worst_code) == NULL)) {
+            (opinion == NULL || probe_reason_find(opinion->worst_code) == NULL)) {
             return true;
         }
     }
@@ -161,7 +104,7 @@ static const struct probe_reason *find_reason_of_node(const struct facts *facts,
         const struct report_opinion *opinion = reported_opinion(facts, node, service, r);
         const struct probe_reason *reason =
             opinion != NULL && text_equal(opinion->worst_check, check)
-                ? find_reason_by_code(opinion->worst_code)
+                ? probe_reason_find(opinion->worst_code)
                 : NULL;
         if (reason != NULL) {
             return reason;
@@ -174,8 +117,8 @@ static const struct probe_reason *find_reason_of_node(const struct facts *facts,
  * different reasons, so each reason gets its own sentence. */
 static void append_unmade_sentences(const struct facts *facts, uint32_t service,
                                     const struct spec_check *check, json_t *sentences) {
-    for (size_t i = 0; i < ARRAY_LENGTH(reasons); i++) {
-        const struct probe_reason *reason = &reasons[i];
+    for (size_t i = 0; i < probe_reason_count; i++) {
+        const struct probe_reason *reason = &probe_reasons[i];
         const char *file = file_of_code(check, reason->code);
         uint32_t nodes = 0;
         for (uint32_t n = 0; n < facts->state->node_count; n++) {
@@ -206,7 +149,7 @@ bool concern_check_untested(const struct facts *facts, uint32_t service, struct 
         for (uint32_t n = 0; n < state->node_count; n++) {
             const struct report_opinion *opinion = reported_opinion(facts, n, service, r);
             const struct probe_reason *reason =
-                opinion == NULL ? NULL : find_reason_by_code(opinion->worst_code);
+                opinion == NULL ? NULL : probe_reason_find(opinion->worst_code);
             if (reason == NULL || !reason->passes || opinion->failing_ms > 0) {
                 continue;
             }

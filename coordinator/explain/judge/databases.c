@@ -151,33 +151,6 @@ bool databases_advise_way_back(const struct facts *facts, uint32_t service,
     return false;
 }
 
-bool databases_are_writable(const struct facts *facts, uint32_t service,
-                            char why[CONCERN_TEXT_SIZE]) {
-    const struct execution *execution = &facts->state->services[service].execution;
-    const struct step *step = execution_find_step(execution, STEP_WRITABLE);
-    assert(step != NULL);
-    /* A failover can't wait for an old primary that it may be unable to reach. */
-    bool must_be_alone = execution->kind == EXECUTION_SWITCHOVER;
-    for (uint32_t d = 0; d < facts->state->spec.services[service].database_count; d++) {
-        struct database_view view;
-        facts_view_database(facts, service, d, &view);
-        const struct database_reading *there = &view.regions[execution->to];
-        uint32_t others = view.primaries & ~(UINT32_C(1) << execution->to);
-        if (there->began_index < step->start_index) {
-            concern_say(why, "the databases are being read again");
-            return false;
-        }
-        if (there->role != DATABASE_PRIMARY || (must_be_alone && others != 0)) {
-            uint32_t region =
-                there->role != DATABASE_PRIMARY ? execution->to : (uint32_t)__builtin_ctz(others);
-            concern_say(why, "after before_switch, ");
-            database_say_role(facts, service, d, region, &view.regions[region], why);
-            return false;
-        }
-    }
-    return true;
-}
-
 bool databases_await_aws(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct run *run = state_find_before_switch(state, service);

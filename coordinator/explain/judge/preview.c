@@ -20,7 +20,6 @@
 #include "explain/group.h"
 #include "explain/replica_set.h"
 #include "explain/dns.h"
-#include "explain/tries.h"
 
 uint32_t preview_judge_regions(const struct facts *facts, uint32_t service,
                                enum gate why_not[REGION_MAX]) {
@@ -185,24 +184,6 @@ void preview_to_command(const struct state *state, const struct move_preview *pr
     ret->mongo = preview->mongo;
     ret->plan = preview->plan;
     ret->overrules = preview->overrules;
-}
-
-bool preview_run_move(const struct facts *facts, const struct run *run, struct command_move *ret,
-                      char why[REASON_SIZE]) {
-    uint32_t service = state_find_service(facts->state, run->service);
-    struct policy_input input;
-    char obstacle[CONCERN_TEXT_SIZE];
-    build_input(facts, service, &input);
-    if (!order_of_run(facts->state, &input, run, ret, why)) {
-        return false;
-    }
-    const struct move_preview preview = {.service = service,
-                                         .kind = ret->kind,
-                                         .to = spec_find_region(&facts->state->spec, ret->to)};
-    if (tries_say_obstacle(facts, &preview, obstacle)) {
-        (void)snprintf(why, REASON_SIZE, "%.*s", REASON_SIZE - 1, obstacle);
-    }
-    return why[0] == '\0';
 }
 
 /* Returns the evidence that `noctuactl status` shows. A decision also needs fresh reports, which

@@ -7,15 +7,16 @@
 #include "core/tries.h"
 #include "explain/words.h"
 #include "rows.h"
+#include "readings/tries.h"
 
 #define TRY_COUNTS_MS (UINT64_C(35) * 24 * 3600 * 1000)
 
 static void warn_of_refused_runbook(struct ready *ready) {
     const struct spec_service *spec = &ready->facts->state->spec.services[ready->service];
-    char why[CONCERN_TEXT_SIZE] = "";
+    char why[TRY_OBSTACLE_SIZE];
     for (uint32_t i = 0; i < spec->runbook_count; i++) {
         if (spec->runbooks[i].steps[0].kind == RUN_TRY &&
-            tries_say_unasked_workers(ready->facts, ready->service, ready->rehearsal->to, why)) {
+            readings_have_unasked_workers(ready->facts->readings, ready->facts->state, ready->service, ready->rehearsal->to, why)) {
             ready_warn(ready, "try", "no obstacle", "runbook %s can't begin: %s",
                        spec->runbooks[i].name, why);
             return;

@@ -30,7 +30,7 @@ MUTANTS |= {
     "database-unproven": Mutant(
         "the step `writable` ends although the destination is read as a standby",
         ["no switch to a read-only database (48)"],
-        [("coordinator/explain/judge/databases.c", "        if (there->role != DATABASE_PRIMARY || (must", "        if (false && (must")],
+        [("coordinator/executor/steps.c", "        if (there->role != DATABASE_PRIMARY || (must", "        if (false && (must")],
         options=("--nights", "--with", "databases"),
     ),
     "try-takes-the-lease": Mutant(

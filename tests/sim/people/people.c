@@ -3,12 +3,12 @@
 #include <string.h>
 
 #include "explain/preview.h"
-#include "explain/tries.h"
 #include "base/text.h"
 #include "core/adoption.h"
 #include "core/move.h"
 #include "machine/parts.h"
 #include "people_private.h"
+#include "readings/tries.h"
 #include "set/set.h"
 
 #define ORDERED_FOR_MS 3600000
@@ -74,10 +74,10 @@ static void ask_for_move(const struct act *act, const struct facts *facts, enum 
                          uint32_t to, uint32_t skip) {
     const struct state *state = facts->state;
     struct move_preview preview;
-    char why[CONCERN_TEXT_SIZE];
+    char why[TRY_OBSTACLE_SIZE];
     /* The API refuses an order whose preview fails. Other people try apply's own checks. */
     if (preview_move(facts, act->service, kind, to, skip, &preview) != CORE_OK ||
-        (act->is_order && (preview.failing != 0 || tries_say_obstacle(facts, &preview, why)))) {
+        (act->is_order && (preview.failing != 0 || readings_forbid_operation(facts->readings, state, act->service, kind, preview.to, why)))) {
         return;
     }
     bool of_admin = execution_kind_is_of_admin(kind);

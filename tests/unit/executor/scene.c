@@ -488,13 +488,6 @@ static void add_targets(struct scene *scene, bool adopted) {
     }
 }
 
-static enum lowering_verdict judge_lowering(void *context, uint32_t service,
-                                            char why[REASON_SIZE]) {
-    (void)service;
-    (void)text_copy(why, REASON_SIZE, "as DNS says");
-    return ((struct scene *)context)->lowering;
-}
-
 static void open_executor(struct scene *scene, bool adopted) {
     add_targets(scene, adopted);
     assert_int_equal(uv_loop_init(&scene->loop), 0);
@@ -513,7 +506,6 @@ static void open_executor(struct scene *scene, bool adopted) {
         .readings = scene->readings,
         .tick_proposed_ms = tick_proposed_ms,
         .lease_wait_ms = lease_wait_ms,
-        .judge_lowering = judge_lowering,
         .context = scene,
     });
     assert_non_null(scene->executor);

@@ -75,7 +75,6 @@ struct scene {
     bool closed;
     uint64_t tick_proposed_ms;
     uint64_t lease_wait_ms;
-    enum lowering_verdict lowering;
     struct readings *readings;
     bool allows_all; /* the leader's ruling allows every step, whatever its rule would say */
 

@@ -472,11 +472,18 @@ static void commit_all(struct scene *scene) {
     }
 }
 
+/* The leader reads the zone as `zone` says, once the lowering has begun. */
+static void begin_lowering(struct scene *scene, struct inspection zone) {
+    assert_int_equal(group_move(&scene->group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
+    zone.epoch = scene->group.state->services[0].epoch;
+    readings_row(scene->readings, scene->group.state, 0)->zones[0].target = zone;
+}
+
 /* A lowering is sent only once, so it must not miss its deadline in the queue for AWS's quota. */
 TEST(test_lowerings_in_aws_take_turns, setup_standby, teardown_scene) {
     struct scene *scene = *state;
     give_driver_a_queue(scene);
-    assert_int_equal(group_move(&scene->group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
+    begin_lowering(scene, (struct inspection){.facts.result = TARGET_RIGHT});
     scene->tick_proposed_ms = scene->group.now_ms;
     for (commit_all(scene); scene->request_count > 0; commit_all(scene)) {
         struct played_request *request = scene->requests[0];
@@ -493,8 +500,7 @@ TEST(test_lowerings_in_aws_take_turns, setup_standby, teardown_scene) {
 
 TEST(test_no_lowering_is_sent_to_a_region_that_has_users, setup_standby, teardown_scene) {
     struct scene *scene = *state;
-    scene->lowering = LOWERING_HARMS;
-    assert_int_equal(group_move(&scene->group, "us-west-2", EXECUTION_STANDBY, 0), CORE_OK);
+    begin_lowering(scene, (struct inspection){.facts.result = TARGET_ELSEWHERE, .points_to = "us-west-2"});
     scene->tick_proposed_ms = scene->group.now_ms;
     commit_all(scene);
     assert_int_equal(scene->sends, 0);

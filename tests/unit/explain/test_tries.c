@@ -5,6 +5,7 @@
 #include "core/tries.h"
 #include "explain/concerns.h"
 #include "explain/tries.h"
+#include "readings/tries.h"
 #include "shown.h"
 #include "test.h"
 
@@ -35,8 +36,7 @@ static struct spec_capacity *add_app(void) {
 /* "" means that nothing speaks against the operation. */
 static void expect_obstacle(enum execution_kind kind, const char *part) {
     const struct facts facts = look();
-    const struct move_preview preview = {.kind = kind, .to = WEST};
-    assert_int_equal(tries_say_obstacle(&facts, &preview, text), part[0] != '\0');
+    assert_int_equal(readings_forbid_operation(facts.readings, facts.state, 0, kind, WEST, text), part[0] != '\0');
     assert_non_null(strstr(text, part));
 }
 

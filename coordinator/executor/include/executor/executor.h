@@ -16,16 +16,10 @@
 
 #include "base/clock.h"
 #include "base/entropy.h"
+#include "core/policy.h"
 #include "core/proposer.h"
 #include "driver/driver.h"
 #include "readings/readings.h"
-
-enum lowering_verdict {
-    LOWERING_IS_SAFE,
-    LOWERING_HARMS, /* DNS sends users to the region */
-    LOWERING_AWAITS_DNS,
-    LOWERING_IS_IN_DOUBT
-};
 
 struct executor_options {
     uv_loop_t *loop;
@@ -35,18 +29,15 @@ struct executor_options {
     struct driver *drivers[TARGET_KIND_COUNT];
 
     struct proposer proposer;
-    struct readings *readings; /* the executor writes there why a step makes no progress */
+    /* The executor reads DNS there before a lowering, and writes why a step makes no progress. */
+    struct readings *readings;
     /* Returns the CLOCK_BOOTTIME at which this process proposed the last applied TICK (the log
      * entry that records the time), or 0 if there is none in this Raft term. */
     uint64_t (*tick_proposed_ms)(void *context);
     /* Returns how much longer the service's active region may hold a lease (executor/leases.h). */
     uint64_t (*lease_wait_ms)(void *context, uint32_t service);
-    /* Returns whether the step `writable` may end, and otherwise says what it waits for. */
-    bool (*is_writable)(void *context, uint32_t service, char why[REASON_SIZE]);
-    /* Judges the open lowering by readings of DNS that began after it was opened. */
-    enum lowering_verdict (*judge_lowering)(void *context, uint32_t service, char why[REASON_SIZE]);
-    /* Appends which check fails in the region of the open try, and why. */
-    void (*say_failing_check)(void *context, uint32_t service, char text[REASON_SIZE]);
+    /* Gives the nodes' reports, with the rest of the policy's input (leader_input). */
+    void (*policy_input)(void *context, struct policy_input *ret);
     void *context;
 };
 

@@ -23,14 +23,13 @@ struct runs_options {
     struct driver *drivers[TARGET_KIND_COUNT];
 
     struct proposer proposer;
-    struct readings *readings; /* the runs write there why a step isn't done yet */
+    /* The runs read DNS and copies there, and write why a step isn't done yet. */
+    struct readings *readings;
     uint64_t boot; /* this process's boot number, which rises with each start of noctuad */
     /* Returns a node's last report, or NULL if the node has sent none in this Raft term. */
     const struct report *(*report)(void *context, uint64_t node_id);
-    /* Plans the move that the run's current step asks for. Returns false, and fills in `why`, if
-     * the move can't begin now. */
-    bool (*plan_move)(void *context, const struct run *run, struct command_move *ret,
-                      char why[REASON_SIZE]);
+    /* Gives the policy's input (leader_input), by which the gates judge a run's move. */
+    void (*policy_input)(void *context, struct policy_input *ret);
     /* Sends the message of the run's current step to the receivers, and calls on_told once with the
      * result, possibly before returning. If there is no receiver, returns false and doesn't call
      * on_told. */

@@ -37,10 +37,6 @@ bool databases_say_obstacle(const struct facts *facts, uint32_t service, uint32_
 bool databases_advise_way_back(const struct facts *facts, uint32_t service,
                                char command[CONCERN_TEXT_SIZE]);
 
-/* Whether the step `writable` of the open move may end. If not, appends what the step waits for. */
-bool databases_are_writable(const struct facts *facts, uint32_t service,
-                            char why[CONCERN_TEXT_SIZE]);
-
 /* Whether AWS is working on the promotion of the service's move, and hasn't taken longer than is
  * usual. Such a move isn't stuck, although a minute passes without a primary. */
 bool databases_await_aws(const struct facts *facts, uint32_t service);

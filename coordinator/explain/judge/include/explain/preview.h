@@ -72,12 +72,6 @@ void preview_overrule(const struct facts *facts, struct move_preview *preview);
 void preview_to_command(const struct state *state, const struct move_preview *preview,
                         struct command_move *ret);
 
-/* The run's current step must be a failover or a switchover. This function builds the Raft log
- * entry that starts that move, and stores it in *ret. If the move can't begin now, it returns false
- * and writes the reason to `why`. */
-bool preview_run_move(const struct facts *facts, const struct run *run, struct command_move *ret,
-                      char why[REASON_SIZE]);
-
 /* Previews an automatic failover to region `to`, whether or not the policy would choose it. */
 void preview_automatic_to(const struct facts *facts, uint32_t service, uint32_t to,
                           struct move_preview *ret);
