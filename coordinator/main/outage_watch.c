@@ -103,12 +103,14 @@ static void propose_news(struct poller *poller) {
         return;
     }
     poller_follow_spec(poller);
-    struct facts facts;
-    node_facts(watch->node, &facts);
+    const struct state *state = poller_state(poller);
+    struct policy_input input;
+    (void)leader_input(watch->node->leader, &input);
     struct command command = {
-        .kind = COMMAND_OUTAGE, .term = poller->term, .wall_ms = facts.wall_ms};
-    for (uint32_t s = 0; s < facts.state->spec.service_count; s++) {
-        if (outage_find_news(&facts, s, &watch->memories[s], &command.outage)) {
+        .kind = COMMAND_OUTAGE, .term = poller->term, .wall_ms = input.wall_ms};
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if (outage_find_news(poller->options.readings, state, &input, s, &watch->memories[s],
+                             &command.outage)) {
             watch->outstanding++;
             proposer->propose(proposer->context, &command, on_proposed, watch);
         }

@@ -96,7 +96,7 @@ static const char *file_of_code(const struct spec_check *check, const char *code
 }
 
 /* Returns why the node can't carry out the check. The node's report has a result code for each
- * region. The function looks these codes up in the table `reasons`, and returns the first row that
+ * region. The function looks these codes up in probe_reasons, and returns the first row that
  * matches. Returns NULL if none matches. */
 static const struct probe_reason *find_reason_of_node(const struct facts *facts, uint32_t node,
                                                       uint32_t service, const char *check) {

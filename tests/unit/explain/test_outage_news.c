@@ -41,7 +41,8 @@ static bool look(void) {
             service_row_set_step_trouble(scene_row(&facts), execution->epoch, i, trouble);
         }
     }
-    bool has_news = outage_find_news(&facts, 0, &memory, &command->outage);
+    bool has_news =
+        outage_find_news(facts.readings, facts.state, facts.policy, 0, &memory, &command->outage);
     if (has_news) {
         assert_int_equal(group_apply(&group, command), CORE_OK);
     }

@@ -26,7 +26,7 @@ static void let_outage_end(void) {
     struct outage_memory memory = {0};
     struct command *command = group_new(COMMAND_OUTAGE);
     scene_facts(&group, LEADER_PLACE, &facts);
-    if (outage_find_news(&facts, 0, &memory, &command->outage)) {
+    if (outage_find_news(facts.readings, facts.state, facts.policy, 0, &memory, &command->outage)) {
         assert_int_equal(group_apply(&group, command), CORE_OK);
     }
     free(command);

@@ -10,7 +10,8 @@
 #ifndef EXPLAIN_OUTAGE_NEWS_H
 #define EXPLAIN_OUTAGE_NEWS_H
 
-#include "explain/facts.h"
+#include "core/policy.h"
+#include "readings/readings.h"
 
 /* How long the leader waits for a usable result from `public_url` or the name servers, before it
  * judges by weaker evidence, such as the zones' records, whether an outage has ended. This wait
@@ -47,8 +48,9 @@ struct outage_memory {
 };
 
 /* Returns true if there is something new to record about the service's open outage. *ret is then
- * the Raft log entry to propose. Call this function only with the leader's facts. */
-bool outage_find_news(const struct facts *facts, uint32_t service, struct outage_memory *memory,
-                      struct command_outage *ret);
+ * the Raft log entry to propose. `input` gives the time and the nodes' reports. */
+bool outage_find_news(const struct readings *readings, const struct state *state,
+                      const struct policy_input *input, uint32_t service,
+                      struct outage_memory *memory, struct command_outage *ret);
 
 #endif
