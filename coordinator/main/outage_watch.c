@@ -1,14 +1,14 @@
 /* Proposes OUTAGE entries for the Raft log, which record the course of an outage in the state's
  * history of outages (the ledger). This code runs periodically as a poller, but sends no requests
  * to outside systems. While an outage lasts, it gathers what the leader knows, and outage_find_news
- * (explain/outage_news.h) decides whether there is anything new to record. */
+ * (readings/outage_news.h) decides whether there is anything new to record. */
 #include "main/node.h"
 
 #include <assert.h>
 
 #include "base/number.h"
 #include "core/lease.h"
-#include "explain/outage_news.h"
+#include "readings/outage_news.h"
 
 /* How long the leader waits after its proposal of an OUTAGE entry has failed or was refused, so
  * that retries can't flood the Raft log. */

@@ -3,6 +3,7 @@ readings_dep = declare_dependency(
     'readings',
     'backup_times.c',
     'dns_follows.c',
+    'outage_news.c',
     'policy.c',
     'readings.c',
     'reports.c',

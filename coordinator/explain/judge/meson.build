@@ -17,7 +17,6 @@ explain_judge_sources = files(
   'open_facts.c',
   'operation.c',
   'outage.c',
-  'outage_news.c',
   'past.c',
   'preview.c',
   'programs.c',

@@ -257,7 +257,7 @@ def test_stored_messages_are_read_through_the_ports_filter():
     systems (explain/open_facts.h). So each read of such a message is counted here. The first three files are the
     filter, and the port shows nothing that the others make of a message. ending.c reads a move's `cause`,
     which is a number of core/reasons.def."""
-    allowed = {"open_facts.c": 4, "withheld.c": 6, "history.c": 9, "explain.c": 2, "outage_news.c": 5,
+    allowed = {"open_facts.c": 4, "withheld.c": 6, "history.c": 9, "explain.c": 2,
                "target_advice.c": 4, "reach.c": 3, "report.c": 2, "programs.c": 1, "group.c": 3, "ending.c": 1,
                "nodes.c": 1, "tries.c": 2}
     found = collections.Counter()

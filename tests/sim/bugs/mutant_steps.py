@@ -191,7 +191,7 @@ STEP_MUTANTS = {
     "any-answer-serves": Mutant(
         "an answer of a name server ends the outage, although it names the region that has failed",
         ["no outage ends before users are served (45)"],
-        [("coordinator/explain/judge/outage_news.c", "        return see_unserved(answers.words, answers.asked_ms);",
+        [("coordinator/readings/outage_news.c", "        return see_unserved(answers.words, answers.asked_ms);",
           "        return see_served(facts, memory, OUTAGE_PROOF_NAME_SERVERS, answers.asked_ms);")],
         options=("--staged", "stuck-records"),
     ),
@@ -205,7 +205,7 @@ STEP_MUTANTS = {
     "doubt-stays": Mutant(
         "an outage never ends once the leader has seen that users aren't served",
         ["an outage ends when users are served (45)"],
-        [("coordinator/explain/judge/outage_news.c", "    if (sight.result == SIGHT_SERVED) {",
+        [("coordinator/readings/outage_news.c", "    if (sight.result == SIGHT_SERVED) {",
           "    if (sight.result == SIGHT_SERVED && outage->notes.unserved[0] == '\\0') {")],
         options=("--staged", "stuck-records"),
     ),

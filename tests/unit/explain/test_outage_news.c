@@ -4,7 +4,7 @@
 
 #include "test.h"
 #include "base/text.h"
-#include "explain/outage_news.h"
+#include "readings/outage_news.h"
 #include "explain/past.h"
 #include "explain/report.h"
 #include "shown.h"

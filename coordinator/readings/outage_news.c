@@ -1,6 +1,6 @@
 /* Compares the leader's readings with what the state has recorded about an open outage, and puts
- * whatever is new into a log entry OUTAGE. See explain/outage_news.h. */
-#include "explain/outage_news.h"
+ * whatever is new into a log entry OUTAGE. See readings/outage_news.h. */
+#include "readings/outage_news.h"
 
 #include <assert.h>
 #include <string.h>

@@ -7,8 +7,8 @@
  * zones' records. The end counts as verified only after a successful request or, if the service has
  * no `public_url`, after correct answers of the name servers. Weaker evidence ends the outage as
  * "not verified", or keeps the outage open if it shows that users are sent to another region. */
-#ifndef EXPLAIN_OUTAGE_NEWS_H
-#define EXPLAIN_OUTAGE_NEWS_H
+#ifndef READINGS_OUTAGE_NEWS_H
+#define READINGS_OUTAGE_NEWS_H
 
 #include "core/policy.h"
 #include "readings/readings.h"
