@@ -183,7 +183,8 @@ bool task_holds_lowering(struct task *task, uint32_t service) {
     const struct execution *execution = &state->services[service].execution;
     char why[REASON_SIZE];
     uint64_t waited_ms = task_tried_ms(task);
-    enum dns_use use = readings_judge_dns_use(task->executor->options.readings, state, service, execution->to, why);
+    enum dns_use use = readings_judge_dns_use(task->executor->options.readings, state, service,
+                                              execution->to, why);
     if (use == DNS_IS_UNREAD && waited_ms < DNS_READ_MS) {
         task_begin(task);
         (void)TEXT_COPY(task->trouble, why);
@@ -464,11 +465,13 @@ static void describe_missing(const struct task *waiting, uint32_t service, uint3
 }
 
 /* Appends which check fails in the region of the open try, and why. */
-static void say_failing_check(const struct executor *executor, uint32_t service, char text[REASON_SIZE]) {
+static void say_failing_check(const struct executor *executor, uint32_t service,
+                              char text[REASON_SIZE]) {
     const struct state *state = executor_state(executor);
     struct policy_input input;
     executor->options.policy_input(executor->options.context, &input);
-    const struct report_opinion *worst = reports_worst_opinion(state, &input, service, state->services[service].execution.to);
+    const struct report_opinion *worst =
+        reports_worst_opinion(state, &input, service, state->services[service].execution.to);
     if (worst != NULL) {
         (void)text_append(text, REASON_SIZE, ": %s: %s", worst->worst_check, worst->worst_code);
         (void)text_clean(text);

@@ -18,8 +18,10 @@
 
 /* --- steps that send nothing and only wait: `lease`, `capacity` and `writable` --- */
 
-static void say_wrong_role(struct task *task, const char *database, const char *region, const struct database_reading *reading) {
-    (void)TEXT_APPEND(task->trouble, "after before_switch, %s in %s is %s", database, region, database_role_text(reading->role));
+static void say_wrong_role(struct task *task, const char *database, const char *region,
+                           const struct database_reading *reading) {
+    (void)TEXT_APPEND(task->trouble, "after before_switch, %s in %s is %s", database, region,
+                      database_role_text(reading->role));
     if (database_has_obstacle(reading)) {
         (void)TEXT_APPEND(task->trouble, " (%s)", reading->obstacle);
     }
@@ -50,7 +52,8 @@ static bool databases_are_writable(struct task *task, uint32_t service) {
         if (there->role != DATABASE_PRIMARY || (must_be_alone && others != 0)) {
             uint32_t region =
                 there->role != DATABASE_PRIMARY ? execution->to : (uint32_t)__builtin_ctz(others);
-            say_wrong_role(task, spec->databases[d].name, region_name(state, region), &view.regions[region]);
+            say_wrong_role(task, spec->databases[d].name, region_name(state, region),
+                           &view.regions[region]);
             return false;
         }
     }

@@ -2,8 +2,6 @@
  * alarms and everything else that people see are derived. */
 #include "main/node.h"
 
-#include <string.h>
-
 #include "base/log.h"
 #include "base/text.h"
 #include "explain/facts.h"
@@ -53,55 +51,70 @@ static void fill_links(const struct replica_status *status, struct facts *ret) {
     }
 }
 
-static void gather_facts(struct noctuad *node, const struct state *state, struct facts *ret) {
+static void fill_own_config(const struct node_config *config, struct facts *ret) {
+    ret->node = config->node;
+    ret->version = NOCTUA_VERSION;
+    ret->control = config->control;
+    ret->control_count = config->control_count;
+    ret->api_port_offset = (int)config->listen.api.port - (int)config->listen.peer.port;
+    ret->page_after.no_quorum_ms = config->alarm.no_quorum_ms;
+    ret->page_after.not_ready_ms = config->alarm.not_ready_ms;
+    ret->page_after.pause_forgotten_ms = config->alarm.pause_forgotten_ms;
+    ret->page_after.primary_elsewhere_ms = config->alarm.primary_elsewhere_ms;
+}
+
+/* Fills in this node's place in the group. */
+static void fill_group(struct noctuad *node, struct facts *ret) {
     struct replica_status status;
     replica_read_status(node->replica, &status);
-    memset(ret, 0, sizeof *ret);
-    ret->state = state;
-    bool leads = leader_input(node->leader, &node->policy);
-    ret->policy = leads ? &node->policy : NULL;
-    ret->readings = leads ? node->readings : &readings_none;
-    ret->own_report = node->report.sequence == 0 ? NULL : &node->report;
-    ret->node = node->config.node;
-    ret->version = NOCTUA_VERSION;
-    ret->control = node->config.control;
-    ret->control_count = node->config.control_count;
-    ret->now_ms = clock_boottime_ms(node->clock);
-    ret->wall_ms = clock_wall_ms(node->clock);
+    node->was_caught_up = !status.is_damaged && (node->was_caught_up || status.caught_up);
     ret->leads = status.leads;
     ret->leader_id = status.leader_id;
     ret->term = status.term;
     ret->caught_up = status.caught_up;
+    ret->was_caught_up = node->was_caught_up;
     ret->is_damaged = status.is_damaged;
     ret->is_told_removed = status.is_told_removed;
-    node->was_caught_up = !status.is_damaged && (node->was_caught_up || status.caught_up);
-    ret->was_caught_up = node->was_caught_up;
-    ret->repeats_routes = restart_repeats_routes(node->publisher.restart);
     ret->quorum_contact_ms = status.quorum_contact_ms;
-    fill_links(&status, ret);
-    ret->page_after.no_quorum_ms = node->config.alarm.no_quorum_ms;
-    ret->page_after.not_ready_ms = node->config.alarm.not_ready_ms;
-    ret->page_after.pause_forgotten_ms = node->config.alarm.pause_forgotten_ms;
-    ret->page_after.primary_elsewhere_ms = node->config.alarm.primary_elsewhere_ms;
-    alarms_fill_facts(&node->alarms, ret);
-    ret->leases = node->lease_asks.held;
-    for (uint32_t s = 0; leads && s < node->state->spec.service_count; s++) {
-        bool is_leased = leases_wait_ms(&node->leases, node->state, s, ret->now_ms) != 0;
-        ret->leased_services |= (uint64_t)is_leased << s;
-    }
-    observer_find_primaries(&node->observer, ret->primaries);
-    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
-        ret->waiting[s] = waiting_steps_read(&node->waiting_steps, ret, s);
-    }
     ret->last_log_index = status.last_log_index;
-    ret->dropped_line_count = log_dropped_count();
-    ret->troubles = node->messages.troubles;
-    ret->trouble_count = node->messages.trouble_count;
+    fill_links(&status, ret);
     fill_strangers(&status, ret);
-    ret->api_port_offset = (int)node->config.listen.api.port - (int)node->config.listen.peer.port;
     for (; ret->peer_count < status.peer_count; ret->peer_count++) {
         const struct replica_peer *peer = status.peers[ret->peer_count].config;
         ret->peers[ret->peer_count] = (struct peer_facts){peer->name, peer->host, peer->port};
+    }
+}
+
+static void fill_if_leader(struct noctuad *node, struct facts *ret) {
+    if (!leader_input(node->leader, &node->policy)) {
+        return;
+    }
+    ret->policy = &node->policy;
+    ret->readings = node->readings;
+    for (uint32_t s = 0; s < node->state->spec.service_count; s++) {
+        bool is_leased = leases_wait_ms(&node->leases, node->state, s, node->policy.now_ms) != 0;
+        ret->leased_services |= (uint64_t)is_leased << s;
+    }
+}
+
+static void gather_facts(struct noctuad *node, const struct state *state, struct facts *ret) {
+    *ret = (struct facts){.state = state,
+                          .readings = &readings_none,
+                          .own_report = node->report.sequence == 0 ? NULL : &node->report,
+                          .repeats_routes = restart_repeats_routes(node->publisher.restart),
+                          .dropped_line_count = log_dropped_count(),
+                          .leases = node->lease_asks.held,
+                          .troubles = node->messages.troubles,
+                          .trouble_count = node->messages.trouble_count};
+    fill_own_config(&node->config, ret);
+    fill_group(node, ret);
+    fill_if_leader(node, ret);
+    ret->now_ms = clock_boottime_ms(node->clock);
+    ret->wall_ms = clock_wall_ms(node->clock);
+    alarms_fill_facts(&node->alarms, ret);
+    observer_find_primaries(&node->observer, ret->primaries);
+    for (uint32_t s = 0; s < SERVICE_MAX; s++) {
+        ret->waiting[s] = waiting_steps_read(&node->waiting_steps, ret, s);
     }
 }
 
@@ -127,24 +140,4 @@ void node_disk_facts(void *context, const struct state *on_disk, struct facts *r
         ret->primaries[s] = (struct primary_facts){
             .is_watched = on_disk->spec.services[s].mongo.used, .region = NONE_INDEX};
     }
-}
-
-/* --- fresh readings that an operator asks for --- */
-
-void node_survey_names(void *context, uint32_t service, name_survey_cb callback,
-                       void *callback_context) {
-    struct noctuad *node = context;
-    name_watch_survey(node->name_watch, service, callback, callback_context);
-}
-
-void node_read_latch(void *context, uint32_t service, struct latch_wish wish,
-                     latch_surveyed_cb callback, void *callback_context) {
-    struct noctuad *node = context;
-    latch_watch_survey(node->latch_watch, service, wish, callback, callback_context);
-}
-
-const struct selftest_report *node_selftest(void *context, const struct selftest_plan *plan,
-                                            bool begins) {
-    struct noctuad *node = context;
-    return begins ? selftest_begin(node->selftest, plan) : selftest_find(node->selftest, plan->id);
 }

@@ -5,6 +5,7 @@ noctuad_simulated_sources = files(
   'event_log.c',
   'facts.c',
   'failure.c',
+  'operator_calls.c',
   'outage_watch.c',
   'report.c',
   'round.c',

@@ -1,5 +1,6 @@
 /* Creates the modules of a node, and gives each the callbacks through which it reaches the others.
- * The `context` of every callback here is the node. */
+ * operator_calls.c has those of the operators' server. The `context` of every callback is the node.
+ */
 #include "main/node.h"
 
 #include <signal.h>
@@ -32,8 +33,8 @@ static uint64_t tick_proposed_ms(void *context) {
     return leader_tick_proposed_ms(node->leader);
 }
 
-static void add_inspections(void *context, struct policy_input *input) {
-    const struct noctuad *node = context;
+/* Adds the signs that a newer group manages a service, or that this one has forgotten moves. */
+static void add_newer_fences(const struct noctuad *node, struct policy_input *input) {
     inspector_add_fences(node->inspector, input);
     fence_watch_add_fences(node->fence_watch, input);
     /* A newer group's word counts like its fence at every service, but names no epoch. */
@@ -44,11 +45,16 @@ static void add_inspections(void *context, struct policy_input *input) {
         }
     }
     finder_raise_epochs(node->finder, input->fence_epochs);
-    readings_fill_policy_input(node->readings, node->state, input);
-    for (uint32_t s = 0; s < node->state->spec.service_count; s++) {
-        if (rule_is_needed(node->state, s) && executor_has_read_change(node->executor, s)) {
-            input->readings[s].left_regions |=
-                ~(UINT32_C(1) << node->state->services[s].execution.to);
+}
+
+static void add_inspections(void *context, struct policy_input *input) {
+    const struct noctuad *node = context;
+    const struct state *state = node->state;
+    add_newer_fences(node, input);
+    readings_fill_policy_input(node->readings, state, input);
+    for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        if (rule_is_needed(state, s) && executor_has_read_change(node->executor, s)) {
+            input->readings[s].left_regions |= ~region_bit(state->services[s].execution.to);
         }
     }
     input->states_differ = replica_find_difference(node->replica, &input->difference_index);
@@ -75,87 +81,15 @@ static bool send_run_message(void *context, const struct run *run, runs_message_
     return messages_send_for_run(&node->messages, run, on_told, told_context);
 }
 
-/* --- callbacks of the operators' server and of the endpoints --- */
-
-static void operator_shown_facts(void *context, struct facts *ret) {
-    struct noctuad *node = context;
-    restart_shown_facts(node->publisher.restart, ret);
-}
-
-static void operator_barrier(void *context, operator_barrier_cb callback, void *callback_context) {
-    struct noctuad *node = context;
-    replica_barrier(node->replica, callback, callback_context);
-}
-
-static bool operator_transfer(void *context, uint64_t node_id, operator_barrier_cb callback,
-                              void *callback_context) {
-    struct noctuad *node = context;
-    return handover_begin(&node->handover, node_id, callback, callback_context);
-}
-
-static bool operator_change(void *context, const char *name, bool add, operator_barrier_cb callback,
-                            void *callback_context) {
-    struct noctuad *node = context;
-    uint64_t id = replica_node_id(node->config.cluster, name);
-    return add ? replica_add(node->replica, id, callback, callback_context)
-               : replica_remove(node->replica, id, callback, callback_context);
-}
-
-static bool operator_was_removed(void *context, const char *name) {
-    const struct noctuad *node = context;
-    return state_has_removed(node->state, replica_node_id(node->config.cluster, name));
-}
-
-static enum error_code operator_pass(void *context, uint64_t node_id, bool answer,
-                                     const void *bytes, size_t size_bytes) {
-    struct noctuad *node = context;
-    return replica_pass(node->replica, node_id, answer ? REPLICA_ANSWER : REPLICA_REQUEST, bytes,
-                        size_bytes);
-}
-
-static bool operator_try_messages(void *context, const char *service, operator_tried_cb callback,
-                                  void *callback_context) {
-    struct noctuad *node = context;
-    return messages_send_test(&node->messages, service, callback, callback_context);
-}
-
-static uint32_t operator_test_alarm(void *context, const char *actor, uint64_t for_ms,
-                                    struct receiver_answer answers[ALARM_ANSWER_MAX]) {
-    struct noctuad *node = context;
-    return alarms_test(&node->alarms, actor, for_ms, answers);
-}
-
-static void operator_read_output(void *context, const struct run *run, uint32_t step,
-                                 uint32_t retries, operator_output_cb callback,
-                                 void *callback_context) {
-    const struct noctuad *node = context;
-    char id[EID_SIZE];
-    run_program_eid(run, step, retries, node->state->incarnation, id);
-    local_programs_read_output(&node->programs, id, callback, callback_context);
-}
-
 static void on_program_news(void *context) {
     node_report_soon(context);
 }
 
-static const struct whereabouts *operator_find_whereabouts(void *context, uint32_t service,
-                                                           bool wants_fresh) {
-    struct noctuad *node = context;
-    return finder_find(node->finder, service, wants_fresh);
-}
+/* --- callbacks of the endpoints --- */
 
 static void request_web_document(void *context, uint64_t leader_id, const char *service) {
     struct noctuad *node = context;
     operator_server_ask_for_page(node->server, leader_id, service);
-}
-
-static void on_web_document(void *context, const char *service, uint64_t asked_ms,
-                            const char *text) {
-    struct noctuad *node = context;
-    if (publisher_store_leader_document(&node->publisher, service, asked_ms,
-                                        clock_boottime_ms(node->clock), text)) {
-        node_publish_soon(node);
-    }
 }
 
 static void on_page_opened(uv_async_t *async) {
@@ -460,12 +394,6 @@ static bool verify_served(void *context, uint32_t service, uint32_t region) {
            url_watch_verify_served(node->url_watch, service, region);
 }
 
-static enum error_code try_checks(void *context, const struct spec *spec, check_trial_cb callback,
-                                  void *callback_context) {
-    struct noctuad *node = context;
-    return check_trials_begin(&node->check_trials, spec, callback, callback_context);
-}
-
 static enum error_code start_probes(struct noctuad *node, struct error *error) {
     node->check_trials = (struct check_trials){
         .loop = node->loop, .entropy = node->entropy, .observer = &node->observer};
@@ -528,24 +456,7 @@ static enum error_code start_operator_server(struct noctuad *node, struct error 
         .identity = node->identity,
         .host = config->listen.api.host,
         .port = config->listen.api.port,
-        .calls = {.context = node,
-                  .facts = node_facts,
-                  .shown_facts = operator_shown_facts,
-                  .hear_page = on_web_document,
-                  .propose = propose,
-                  .barrier = operator_barrier,
-                  .transfer = operator_transfer,
-                  .change = operator_change,
-                  .was_removed = operator_was_removed,
-                  .pass = operator_pass,
-                  .try_messages = operator_try_messages,
-                  .test_alarm = operator_test_alarm,
-                  .look_at_latch = node_read_latch,
-                  .survey_names = node_survey_names,
-                  .try_checks = try_checks,
-                  .find_whereabouts = operator_find_whereabouts,
-                  .selftest = node_selftest,
-                  .read_output = operator_read_output},
+        .calls = node_operator_calls(node),
     };
     return operator_server_create(&options, &node->server, error);
 }

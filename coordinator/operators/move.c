@@ -217,7 +217,8 @@ static bool preview_or_refuse(struct operator_request *request, const struct fac
         return false;
     }
     char why[TRY_OBSTACLE_SIZE];
-    if (readings_forbid_operation(facts->readings, facts->state, ret->service, ret->kind, ret->to, why)) {
+    if (readings_forbid_operation(facts->readings, facts->state, ret->service, ret->kind, ret->to,
+                                  why)) {
         return request_fail(request, EXIT_CODE_REFUSED, "GATE", "%s can't be %s now: %s",
                             region_name(facts->state, ret->to),
                             ret->kind == EXECUTION_TRY ? "tried" : "lowered", why);

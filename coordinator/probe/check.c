@@ -246,5 +246,6 @@ void probe_check_finish(struct probe_check *check, enum probe_result_code code,
 struct probe_check_view probe_check_view_of(const struct probe_check *check) {
     bool is_up = check->debounce.state == PROBE_UP;
     return (struct probe_check_view){&check->target, &check->debounce,
-        is_up ? check->doubt.last : (struct check_doubt){DOUBT_NOT_PASSING, 0}};
+                                     is_up ? check->doubt.last
+                                           : (struct check_doubt){DOUBT_NOT_PASSING, 0}};
 }

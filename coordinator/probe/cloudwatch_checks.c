@@ -92,9 +92,11 @@ void cloudwatch_checks_configure(struct cloudwatch_checks *checks, struct probe_
     }
 }
 
-static void write_doubts(void *context, const struct alarm_check *check, struct source_doubts doubts) {
+static void write_doubts(void *context, const struct alarm_check *check,
+                         struct source_doubts doubts) {
     const struct poller *poller = context;
-    struct service_row *row = readings_row(poller->options.readings, poller_state(poller), check->service);
+    struct service_row *row =
+        readings_row(poller->options.readings, poller_state(poller), check->service);
     row->of_spec.alarm_doubts[check->check][check->region] = doubts;
 }
 

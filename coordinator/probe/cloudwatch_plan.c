@@ -349,7 +349,10 @@ void cloudwatch_plan_hear(struct alarm_call *call, const struct cloudwatch_page 
     }
 }
 
-void cloudwatch_plan_each(const struct cloudwatch_plan *plan, void (*visit)(void *context, const struct alarm_check *check, struct source_doubts doubts), void *context) {
+void cloudwatch_plan_each(const struct cloudwatch_plan *plan,
+                          void (*visit)(void *context, const struct alarm_check *check,
+                                        struct source_doubts doubts),
+                          void *context) {
     for (const struct planned_alarm *alarm = plan->alarms; alarm != NULL; alarm = alarm->next) {
         visit(context, &alarm->check, alarm->doubts);
     }

@@ -71,7 +71,10 @@ void cloudwatch_plan_hear(struct alarm_call *call, const struct cloudwatch_page 
                           uint64_t now_ms);
 
 /* Visits each check with the doubts about its last answer. */
-void cloudwatch_plan_each(const struct cloudwatch_plan *plan, void (*visit)(void *context, const struct alarm_check *check, struct source_doubts doubts), void *context);
+void cloudwatch_plan_each(const struct cloudwatch_plan *plan,
+                          void (*visit)(void *context, const struct alarm_check *check,
+                                        struct source_doubts doubts),
+                          void *context);
 void cloudwatch_plan_finish(struct cloudwatch_plan *plan);
 
 #endif

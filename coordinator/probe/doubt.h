@@ -1,5 +1,5 @@
-/* Finds the signs that a passing check doesn't reach a healthy application (readings/check_doubt.h).
- * These functions do no I/O. */
+/* Finds the signs that a passing check doesn't reach a healthy application
+ * (readings/check_doubt.h). These functions do no I/O. */
 #ifndef PROBE_DOUBT_H
 #define PROBE_DOUBT_H
 

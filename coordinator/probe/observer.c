@@ -93,7 +93,8 @@ static void gather_check(void *context, const struct probe_check_view *check) {
         .state = values[debounce->state],
         .code = debounce->has_result ? probe_result_text(last->code) : "",
         .http_status = debounce->has_result ? last->http_status : 0,
-        .failing_ms = since_ms != 0 && since_ms < gathering->now_ms ? gathering->now_ms - since_ms : 0,
+        .failing_ms =
+            since_ms != 0 && since_ms < gathering->now_ms ? gathering->now_ms - since_ms : 0,
         .errors_percent = probe_share_percent(&debounce->share),
         .errors_day_percent = probe_share_day_percent(&debounce->share),
     };

@@ -40,7 +40,8 @@ bool readings_dns_can_follow(const struct readings *readings, const struct state
     assert(service < state->spec.service_count);
     const struct spec_service *spec = &state->spec.services[service];
     for (uint32_t z = 0; z < spec->zone_count; z++) {
-        const struct target_facts zone = readings_target(readings, state, service, spec->zones[z].id);
+        const struct target_facts zone =
+            readings_target(readings, state, service, spec->zones[z].id);
         if (zone_is_unchangeable(&zone)) {
             return readings_judge_latch(readings, state, service, to) == LATCH_MOVES_USERS;
         }

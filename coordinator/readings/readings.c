@@ -15,7 +15,7 @@ static const char *why_unread(const struct readings *readings) {
 /* --- zones, replica sets and latches --- */
 
 static const struct inspection *find_target(const struct service_row *row,
-                                                const struct spec_service *spec, const char *zone) {
+                                            const struct spec_service *spec, const char *zone) {
     if (zone == NULL) {
         return &row->set;
     }
@@ -29,7 +29,7 @@ static const struct inspection *find_target(const struct service_row *row,
 struct target_facts readings_target(const struct readings *readings, const struct state *state,
                                     uint32_t service, const char *zone) {
     const struct inspection *found = find_target(readings_find_row(readings, state, service),
-                                                     &state->spec.services[service], zone);
+                                                 &state->spec.services[service], zone);
     if (found == NULL || found->facts.result == TARGET_NOT_READ ||
         !inspection_is_current(found, &state->services[service])) {
         return (struct target_facts){.result = TARGET_NOT_READ, .words = why_unread(readings)};
@@ -131,8 +131,8 @@ struct dns_facts readings_dns(const struct readings *readings, const struct stat
         dns.checks = &found->checks;
     }
     if (readings_ask_name_servers(readings, state, service)) {
-        bool counts = found != &not_read &&
-                      dns_moment_is_current(&found->moment, &state->services[service]);
+        bool counts =
+            found != &not_read && dns_moment_is_current(&found->moment, &state->services[service]);
         dns.answers = counts ? found->answers : (struct dns_answers){.result = ANSWERS_NOT_YET};
         dns.ttl_s = found->ttl_s;
     }

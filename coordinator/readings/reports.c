@@ -44,13 +44,17 @@ const struct probe_reason *probe_reason_find(const char *code) {
     return NULL;
 }
 
-const struct report_opinion *reports_opinion(const struct state *state, const struct policy_input *input, uint32_t node, uint32_t service, uint32_t region) {
+const struct report_opinion *reports_opinion(const struct state *state,
+                                             const struct policy_input *input, uint32_t node,
+                                             uint32_t service, uint32_t region) {
     uint64_t late_ms;
     const struct report *report = policy_current_report(state, input, node, &late_ms);
     return report == NULL ? NULL : &report->opinions[service][region];
 }
 
-const struct report_opinion *reports_worst_opinion(const struct state *state, const struct policy_input *input, uint32_t service, uint32_t region) {
+const struct report_opinion *reports_worst_opinion(const struct state *state,
+                                                   const struct policy_input *input,
+                                                   uint32_t service, uint32_t region) {
     const struct report_opinion *worst = NULL;
     const struct report_opinion *unmade = NULL;
     for (uint32_t n = 0; n < state->node_count; n++) {

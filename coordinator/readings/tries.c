@@ -9,8 +9,8 @@
 #include "core/capacity.h"
 #include "core/tries.h"
 
-enum dns_use readings_judge_dns_use(const struct readings *readings, const struct state *state, uint32_t service, uint32_t region,
-                             char why[REASON_SIZE]) {
+enum dns_use readings_judge_dns_use(const struct readings *readings, const struct state *state,
+                                    uint32_t service, uint32_t region, char why[REASON_SIZE]) {
     const struct spec_service *spec = &state->spec.services[service];
     const char *name = region_name(state, region);
     enum dns_use use = DNS_LEADS_HOME;
@@ -37,7 +37,8 @@ enum dns_use readings_judge_dns_use(const struct readings *readings, const struc
         return DNS_IS_UNREAD;
     }
     if (use == DNS_LEADS_HOME && answers == ANSWERS_ELSEWHERE) {
-        (void)snprintf(why, REASON_SIZE, "the name servers send users to a region that isn't active");
+        (void)snprintf(why, REASON_SIZE,
+                       "the name servers send users to a region that isn't active");
         return DNS_LEADS_THERE;
     }
     (void)snprintf(why, REASON_SIZE, "%s", doubt);
@@ -45,7 +46,8 @@ enum dns_use readings_judge_dns_use(const struct readings *readings, const struc
 }
 
 /* Whether a move's size follows the active region's copies, and those aren't recorded yet. */
-static bool lacks_peak(const struct readings *readings, const struct state *state, uint32_t service, uint32_t capacity) {
+static bool lacks_peak(const struct readings *readings, const struct state *state, uint32_t service,
+                       uint32_t capacity) {
     const struct service *s = &state->services[service];
     return state->spec.services[service].capacity[capacity].replicas == 0 &&
            s->peaks[capacity] == 0 &&
@@ -53,8 +55,9 @@ static bool lacks_peak(const struct readings *readings, const struct state *stat
 }
 
 /* Returns true if the capacity's last reading forbids the try, and then writes why. */
-static bool say_capacity_obstacle(const struct readings *readings, const struct state *state, uint32_t service, uint32_t capacity,
-                                  uint32_t region, char why[TRY_OBSTACLE_SIZE]) {
+static bool say_capacity_obstacle(const struct readings *readings, const struct state *state,
+                                  uint32_t service, uint32_t capacity, uint32_t region,
+                                  char why[TRY_OBSTACLE_SIZE]) {
     const struct spec_service *of_service = &state->spec.services[service];
     const struct spec_capacity *spec = &of_service->capacity[capacity];
     const char *name = region_name(state, region);
@@ -65,22 +68,25 @@ static bool say_capacity_obstacle(const struct readings *readings, const struct 
     bool is_outdated = copies.known && copies.epoch < state->services[service].epoch &&
                        state->services[service].execution.kind == EXECUTION_STANDBY;
     if (copies.read_ms == 0 || (is_outdated && copies.asked > spec->standby)) {
-        (void)snprintf(why, TRY_OBSTACLE_SIZE, "the size of %s in %s hasn't been read yet. Try again in a moment",
-                    spec->name, name);
+        (void)snprintf(why, TRY_OBSTACLE_SIZE,
+                       "the size of %s in %s hasn't been read yet. Try again in a moment",
+                       spec->name, name);
     } else if (!copies.known) {
-        (void)snprintf(why, TRY_OBSTACLE_SIZE, "the size of %s in %s can't be read: %s", spec->name, name, copies.words);
+        (void)snprintf(why, TRY_OBSTACLE_SIZE, "the size of %s in %s can't be read: %s", spec->name,
+                       name, copies.words);
         (void)text_clean(text_make_line(why));
     } else if (copies.least > spec->standby) {
         (void)snprintf(why, TRY_OBSTACLE_SIZE,
-                    "%s is scaled to %" PRIu32 " in %s, and the try would lower it to %" PRIu32
-                    ". If those copies aren't needed: %s",
-                    spec->name, copies.least, name, spec->standby,
-                    ADVICE(standby, of_service->name, name));
+                       "%s is scaled to %" PRIu32 " in %s, and the try would lower it to %" PRIu32
+                       ". If those copies aren't needed: %s",
+                       spec->name, copies.least, name, spec->standby,
+                       ADVICE(standby, of_service->name, name));
     } else if (copies.asked > spec->standby &&
                copies.asked >= capacity_wanted(state, service, capacity)) {
         (void)snprintf(why, TRY_OBSTACLE_SIZE,
-                    "an autoscaler still runs %" PRIu32 " copies of %s in %s, so none would start",
-                    copies.asked, spec->name, name);
+                       "an autoscaler still runs %" PRIu32
+                       " copies of %s in %s, so none would start",
+                       copies.asked, spec->name, name);
     } else if (lacks_peak(readings, state, service, capacity)) {
         (void)snprintf(
             why, TRY_OBSTACLE_SIZE,
@@ -90,25 +96,27 @@ static bool say_capacity_obstacle(const struct readings *readings, const struct 
     return why[0] != '\0';
 }
 
-bool readings_have_unasked_workers(const struct readings *readings, const struct state *state, uint32_t service, uint32_t region,
-                               char why[TRY_OBSTACLE_SIZE]) {
+bool readings_have_unasked_workers(const struct readings *readings, const struct state *state,
+                                   uint32_t service, uint32_t region, char why[TRY_OBSTACLE_SIZE]) {
     const struct spec_service *of_service = &state->spec.services[service];
     for (uint32_t c = 0; c < of_service->capacity_count; c++) {
         const struct spec_capacity *spec = &of_service->capacity[c];
         if (spec->has_standby && spec->standby == 0 && spec->tried == TRIED_UNLESS_WORKERS &&
             readings_copies(readings, state, service, c, region).are_workers) {
-            (void)snprintf(why, TRY_OBSTACLE_SIZE,
-                        "%s takes no requests, so its copies may take jobs from the active region. "
-                        "Write `try: false` in that capacity, or `try: true` if that does no harm",
-                        spec->name);
+            (void)snprintf(
+                why, TRY_OBSTACLE_SIZE,
+                "%s takes no requests, so its copies may take jobs from the active region. "
+                "Write `try: false` in that capacity, or `try: true` if that does no harm",
+                spec->name);
             return true;
         }
     }
     return false;
 }
 
-bool readings_forbid_operation(const struct readings *readings, const struct state *state, uint32_t service, enum execution_kind kind, uint32_t region,
-                        char why[TRY_OBSTACLE_SIZE]) {
+bool readings_forbid_operation(const struct readings *readings, const struct state *state,
+                               uint32_t service, enum execution_kind kind, uint32_t region,
+                               char why[TRY_OBSTACLE_SIZE]) {
     why[0] = '\0';
     if (kind == EXECUTION_STANDBY) {
         return readings_judge_dns_use(readings, state, service, region, why) == DNS_LEADS_THERE;

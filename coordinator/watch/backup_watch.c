@@ -65,8 +65,8 @@ static struct location *find_location(const struct backup_watch *watch,
 }
 
 static void note_trouble(struct location *location, const struct error *error) {
-    (void)snprintf(location->reading.trouble, sizeof location->reading.trouble, "%.*s", REASON_SIZE - 1,
-                   error->message);
+    (void)snprintf(location->reading.trouble, sizeof location->reading.trouble, "%.*s",
+                   REASON_SIZE - 1, error->message);
     (void)text_make_line(text_clean(location->reading.trouble));
 }
 
@@ -211,8 +211,10 @@ static void close_client(struct poller *poller) {
 
 struct backup_watch *backup_watch_create(const struct poller_options *options,
                                          struct aws_session *aws) {
-    static const struct poller_ops ops = {
-        .poll = list_due_locations, .reset = forget_listings, .on_applied = follow_spec, .close = close_client};
+    static const struct poller_ops ops = {.poll = list_due_locations,
+                                          .reset = forget_listings,
+                                          .on_applied = follow_spec,
+                                          .close = close_client};
     struct backup_watch *watch = poller_create(sizeof *watch, &ops, options);
     watch->aws = aws;
     return watch;

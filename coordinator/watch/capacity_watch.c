@@ -266,9 +266,8 @@ static void hurry_if_changed(struct poller *poller) {
 
 struct capacity_watch *capacity_watch_create(const struct poller_options *options,
                                              struct vcpu_watch *quotas) {
-    static const struct poller_ops ops = {.poll = read_next_capacity,
-                                          .reset = begin_anew,
-                                          .on_applied = hurry_if_changed};
+    static const struct poller_ops ops = {
+        .poll = read_next_capacity, .reset = begin_anew, .on_applied = hurry_if_changed};
     struct capacity_watch *watch = poller_create(sizeof *watch, &ops, options);
     watch->quotas = quotas;
     watch->pause_ms = options->every_ms;

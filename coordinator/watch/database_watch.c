@@ -74,7 +74,8 @@ static void keep_warnings(struct examination *examination,
     }
 }
 
-/* The watch keeps the warnings too, because they outlast a new spec or leader, unlike the table's. */
+/* The watch keeps the warnings too, because they outlast a new spec or leader, unlike the table's.
+ */
 static void write_warnings(const struct database_watch *watch, const struct watched *watched,
                            uint32_t region) {
     service_row_set_database_warnings(poller_row(&watch->poller, watched->service),

@@ -42,16 +42,16 @@
  * a request may be sent up to this much ahead of that schedule. */
 #define CHECK_BURST_MS 2000
 
-/* One service's DNS query that is under way, and when the next ones are due. The findings are in the
- * table of readings. */
+/* One service's DNS query that is under way, and when the next ones are due. The findings are in
+ * the table of readings. */
 struct watched {
     struct dns_watch *watch;
     struct zone_answer_query *asking;
 
     struct dns_answers gathered; /* the next result, which is collected record by record */
     uint32_t gathered_ttl_s;     /* the longest TTL in those answers */
-    bool lacks_ttl;       /* one of the gathered answers doesn't tell its TTL */
-    uint64_t ttl_seen_ms; /* when the name servers last gave the reading's TTL */
+    bool lacks_ttl;              /* one of the gathered answers doesn't tell its TTL */
+    uint64_t ttl_seen_ms;        /* when the name servers last gave the reading's TTL */
 
     uint64_t moment_ms; /* when the reading's moment last changed */
     uint64_t began_ms;  /* when the last queries began */
@@ -429,7 +429,7 @@ static struct watched *watch_service(struct dns_watch *watch, uint32_t service) 
         memcpy(watched->records, spec->records, spec->record_count * sizeof *spec->records);
         watch->services[service] = watched;
         *reading_of(watched) = (struct dns_reading){.spec_index = watch->poller.spec_index,
- .answers.result = ANSWERS_NOT_YET};
+                                                    .answers.result = ANSWERS_NOT_YET};
     }
     return watch->services[service];
 }
@@ -440,7 +440,8 @@ static void ask_due_services(struct dns_watch *watch) {
     uint32_t first_waiting = NONE_INDEX;
     for (uint32_t i = 0; i < count; i++) {
         uint32_t s = (watch->first_service + i) % count;
-        bool waits = readings_ask_name_servers(watch->poller.options.readings, state, s) && !ask_if_due(watch_service(watch, s));
+        bool waits = readings_ask_name_servers(watch->poller.options.readings, state, s) &&
+                     !ask_if_due(watch_service(watch, s));
         first_waiting = waits && first_waiting == NONE_INDEX ? s : first_waiting;
     }
     watch->first_service = first_waiting == NONE_INDEX ? 0 : first_waiting;

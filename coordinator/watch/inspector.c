@@ -86,7 +86,7 @@ static const char *target_name_at(const struct spec_service *spec, uint32_t targ
 }
 
 static struct inspection *finding_at(const struct inspector *inspector, uint32_t s,
-                                         uint32_t target_index) {
+                                     uint32_t target_index) {
     const struct spec_service *spec = &poller_state(&inspector->poller)->spec.services[s];
     struct service_row *row = poller_row(&inspector->poller, s);
     if (target_index < spec->zone_count) {
@@ -95,9 +95,11 @@ static struct inspection *finding_at(const struct inspector *inspector, uint32_t
     return fenced_target_kind(spec, target_index) == KIND_MONGO ? &row->set : &row->latch_object;
 }
 
-static void log_changed_finding(const struct inspector *inspector, const struct inspection *before) {
+static void log_changed_finding(const struct inspector *inspector,
+                                const struct inspection *before) {
     const struct inspection *finding = &inspector->pending;
-    const struct spec_service *spec = &poller_state(&inspector->poller)->spec.services[inspector->service];
+    const struct spec_service *spec =
+        &poller_state(&inspector->poller)->spec.services[inspector->service];
     bool same =
         before->facts.result == finding->facts.result && text_equal(before->words, finding->words);
     if (same ||
@@ -190,9 +192,7 @@ static void on_target_read(void *context, const struct error *error,
     } else if (counts && is_at_rest(&state->services[s])) {
         struct inspection *kept = finding_at(inspector, s, inspector->target_index);
         if (error != NULL) {
-            target_judge_failure(state, s, inspector->target_index,
-                                 kept, error,
-                                 finding);
+            target_judge_failure(state, s, inspector->target_index, kept, error, finding);
         } else {
             target_judge_reading(state, s, inspector->target_index, &inspector->target, reading,
                                  finding);

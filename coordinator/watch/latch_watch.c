@@ -125,7 +125,9 @@ static void on_writable(void *context, const struct error *error, const char *de
     struct latch_reading *reading = reading_of(watch, watch->service_name);
     if (reading != NULL) {
         reading->write.tested_ms = poller_now_ms(&watch->poller);
-        (void)TEXT_COPY(reading->write.error, error != NULL ? error->message : denial != NULL ? denial : "");
+        (void)TEXT_COPY(reading->write.error, error != NULL    ? error->message
+                                              : denial != NULL ? denial
+                                                               : "");
     }
     read_checks_if_leader(watch);
 }
@@ -341,8 +343,8 @@ uint64_t latch_watch_unwritable(const struct latch_watch *watch) {
     const struct state *state = poller_state(&watch->poller);
     uint64_t bits = 0;
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
-        bool is_denied = spec_has_latch(&state->spec.services[s]) &&
-                         read_latch(watch, s).write_error[0] != '\0';
+        bool is_denied =
+            spec_has_latch(&state->spec.services[s]) && read_latch(watch, s).write_error[0] != '\0';
         bits |= is_denied ? UINT64_C(1) << s : 0;
     }
     return bits;

@@ -80,7 +80,8 @@ static bool has_result(const struct reach_record *route) {
     return route->due_ms != 0 || route->failures > 0;
 }
 
-static void add_path(struct reach_reading *reach, const struct target_path *path, uint32_t service) {
+static void add_path(struct reach_reading *reach, const struct target_path *path,
+                     uint32_t service) {
     const struct reach_record *route = &path->route;
     if (route->kind == ROUTE_ZONE) {
         reach->zones_fail |= route->is_reported;
@@ -511,7 +512,8 @@ const struct reach_record *reach_watch_find_latch_test(const struct reach_watch 
     const struct target_path *listed =
         poller_has_current_spec(&watch->poller) ? watch->paths : NULL;
     for (; listed != NULL; listed = listed->next) {
-        if (listed->kind == KIND_LATCH && listed->service == service && has_result(&listed->route)) {
+        if (listed->kind == KIND_LATCH && listed->service == service &&
+            has_result(&listed->route)) {
             return &listed->route;
         }
     }
@@ -541,7 +543,9 @@ static void free_paths(struct poller *poller) {
 }
 
 struct reach_watch *reach_watch_create(const struct poller_options *options) {
-    static const struct poller_ops ops = {
-        .poll = run_due_tests, .reset = write_readings, .on_applied = hurry_for_rule, .finish = free_paths};
+    static const struct poller_ops ops = {.poll = run_due_tests,
+                                          .reset = write_readings,
+                                          .on_applied = hurry_for_rule,
+                                          .finish = free_paths};
     return poller_create(sizeof(struct reach_watch), &ops, options);
 }

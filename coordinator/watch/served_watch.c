@@ -99,8 +99,8 @@ conclude(struct watched *watched, enum served_result result, const char *format,
     bool hurries = result == SERVED_NO || !watched->round.has_requested;
     /* Outside an outage or a move, store a new bad result only if a second try also fails, so that
      * one lost packet doesn't put a warning into a healthy `status`. */
-    watched->is_second_try = !watched->is_second_try && !is_urgent && result != SERVED_YES &&
-                             result != kept->result;
+    watched->is_second_try =
+        !watched->is_second_try && !is_urgent && result != SERVED_YES && result != kept->result;
     if (is_urgent || watched->is_second_try) {
         pause_ms = 0; /* the next run of the poller */
     } else if (hurries && pause_ms > UNSERVED_AGAIN_MS) {
@@ -338,7 +338,8 @@ static struct watched *follow_service(struct served_watch *watch, uint32_t index
     if (watched == NULL) {
         watched = watch->services[index] = allocate_zeroed(sizeof *watched);
         const struct spec_service *spec = &poller_state(&watch->poller)->spec.services[index];
-        poller_row(&watch->poller, index)->of_spec.way.result = way_is_in_doubt(spec) ? WAY_NOT_YET : WAY_OFF;
+        poller_row(&watch->poller, index)->of_spec.way.result =
+            way_is_in_doubt(spec) ? WAY_NOT_YET : WAY_OFF;
     } else if (is_current(watched)) {
         return watched;
     } else {
@@ -370,8 +371,8 @@ static void begin_due_rounds(struct poller *poller) {
     poller_follow_spec(poller);
     while ((watched = find_due_service(watch)) != NULL && watch->round_count < ROUNDS_MAX) {
         watched->round = (struct round){.began_ms = poller_now_ms(poller)};
-        bool looks_up =
-            readings_of(watched)->way.result != WAY_OFF && watched->round.began_ms >= watched->way_due_ms;
+        bool looks_up = readings_of(watched)->way.result != WAY_OFF &&
+                        watched->round.began_ms >= watched->way_due_ms;
         (looks_up ? look_up_host : go_the_way)(watched);
     }
 }

@@ -282,8 +282,7 @@ void target_judge_failure(const struct state *state, uint32_t s, uint32_t target
     bool is_missing = (error->code == ERROR_NOT_FOUND || error->code == ERROR_CONFLICT) &&
                       finding->facts.kind != KIND_LATCH;
     bool of_set = finding->facts.kind == KIND_MONGO;
-    if (inspection_is_current(before, &state->services[s]) &&
-        before->points_to[0] != '\0') {
+    if (inspection_is_current(before, &state->services[s]) && before->points_to[0] != '\0') {
         *finding = *before;
         return;
     }

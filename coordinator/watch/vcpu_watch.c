@@ -39,7 +39,8 @@ static bool is_same_pool(const struct vcpu_pool *a, const struct vcpu_pool *b) {
            text_equal(a->external_id, b->external_id);
 }
 
-const struct quota_reading *vcpu_watch_want(struct vcpu_watch *watch, const struct vcpu_pool *pool) {
+const struct quota_reading *vcpu_watch_want(struct vcpu_watch *watch,
+                                            const struct vcpu_pool *pool) {
     struct quota *quota = watch->quotas;
     while (quota != NULL && !is_same_pool(&quota->pool, pool)) {
         quota = quota->next;

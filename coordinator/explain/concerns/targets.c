@@ -58,12 +58,14 @@ static bool find_reading(const struct facts *facts, uint32_t service, unsigned r
 
 bool concern_targets_are_read(const struct facts *facts, uint32_t service) {
     struct reading unread;
-    return readings_are_leaders(facts->readings) && !find_reading(facts, service, TARGET_NOT_READ, false, &unread);
+    return readings_are_leaders(facts->readings) &&
+           !find_reading(facts, service, TARGET_NOT_READ, false, &unread);
 }
 
 bool concern_targets_are_readable(const struct facts *facts, uint32_t service) {
     struct reading failed;
-    return readings_are_leaders(facts->readings) && !find_reading(facts, service, TARGET_UNREADABLE, true, &failed);
+    return readings_are_leaders(facts->readings) &&
+           !find_reading(facts, service, TARGET_UNREADABLE, true, &failed);
 }
 
 /* If the spec has `foreign_change: repair`, people expect Noctua to correct DNS records that point

@@ -76,9 +76,7 @@ static json_t *run_step_row(const struct facts *facts, const struct run *run, ui
     document_set(row, "region", document_text(step->region));
     document_set(row, "detail", document_text(DETAIL_OF_RUN(facts, run, step)));
     document_set(row, "trouble",
-                 is_current
-                     ? document_text(facts_read_run_trouble(facts, run->number))
-                     : NULL);
+                 is_current ? document_text(facts_read_run_trouble(facts, run->number)) : NULL);
     document_set(row, "took_ms",
                  document_known(took_ms(facts, step->started_wall_ms, step->ended_wall_ms)));
     document_set(row, "usual_ms", document_known(usual_step_ms(facts->state, run, index)));

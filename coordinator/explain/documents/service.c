@@ -273,8 +273,7 @@ static json_t *duration_between(uint64_t start_ms, uint64_t end_ms) {
  * doesn't lead. */
 static const char *step_trouble(const struct facts *facts, uint32_t service, uint32_t i) {
     const struct service *s = &facts->state->services[service];
-    if (!execution_is_open(&s->execution) ||
-        step_is_ended(s->execution.steps[i].phase)) {
+    if (!execution_is_open(&s->execution) || step_is_ended(s->execution.steps[i].phase)) {
         return "";
     }
     return facts_read_step_trouble(facts, service, i);

@@ -35,7 +35,8 @@ void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
     assert(backup < facts->state->spec.services[service].backup_count);
     const struct spec_backup *spec = &facts->state->spec.services[service].backups[backup];
     struct backup_facts *found = &ret->found;
-    *ret = (struct backup_verdict){.spec = spec, .found = facts_read_backup(facts, service, backup)};
+    *ret =
+        (struct backup_verdict){.spec = spec, .found = facts_read_backup(facts, service, backup)};
     ret->is_unread = found->trouble[0] != '\0';
     ret->is_listed = found->read_ms != 0;
     if (ret->is_listed) {

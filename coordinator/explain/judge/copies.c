@@ -124,8 +124,7 @@ static bool raise_is_unmet(const struct facts *facts, uint32_t service, uint32_t
         return false;
     }
     if (is_open) {
-        (void)text_copy(why, REASON_SIZE,
-                        facts_read_step_trouble(facts, service, step_index));
+        (void)text_copy(why, REASON_SIZE, facts_read_step_trouble(facts, service, step_index));
     } else {
         (void)text_copy(why, REASON_SIZE,
                         step != NULL ? DETAIL_OF(facts, service, step) : copies.words);

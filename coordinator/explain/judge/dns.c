@@ -13,12 +13,14 @@
 const struct set_check *dns_find_failing_check(const struct facts *facts, uint32_t service,
                                                uint32_t region) {
     const struct set_checks *checks = dns_find_facts(facts, service).checks;
-    bool fails = checks != NULL && readings_set_check_fails(facts->readings, facts->state, service, region);
+    bool fails =
+        checks != NULL && readings_set_check_fails(facts->readings, facts->state, service, region);
     return fails ? &checks->regions[region] : NULL;
 }
 
 const struct spec_zone *dns_find_unsigned_zone(const struct facts *facts, uint32_t service) {
-    return facts->ignores_dns ? NULL : readings_find_unsigned_zone(facts->readings, facts->state, service);
+    return facts->ignores_dns ? NULL
+                              : readings_find_unsigned_zone(facts->readings, facts->state, service);
 }
 
 uint64_t dns_seen_ttl_ms(const struct facts *facts, uint32_t service) {
@@ -86,7 +88,8 @@ bool dns_find_name_findings(const struct facts *facts, uint32_t service,
     for (uint32_t i = 0; i < spec->services[service].record_count; i++) {
         spec_judge_record(spec, service, i, ret);
     }
-    return facts->for_http || readings_add_name_findings(facts->readings, facts->state, service, ret);
+    return facts->for_http ||
+           readings_add_name_findings(facts->readings, facts->state, service, ret);
 }
 
 static void append_name_warnings(const struct facts *facts, uint32_t service, json_t *warnings) {
@@ -146,7 +149,8 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
         struct target_facts target = facts_read_target(facts, preview->service, spec->zones[z].id);
         if (zone_is_unchangeable(&target)) {
             char effect[REASON_SIZE] = "The latch moves the users, and the records follow later.";
-            enum latch_use use = readings_judge_latch(facts->readings, facts->state, preview->service, preview->to);
+            enum latch_use use =
+                readings_judge_latch(facts->readings, facts->state, preview->service, preview->to);
             if (use != LATCH_MOVES_USERS) {
                 (void)snprintf(
                     effect, sizeof effect,

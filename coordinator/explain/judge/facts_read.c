@@ -43,10 +43,13 @@ const char *facts_read_step_trouble(const struct facts *facts, uint32_t service,
 const char *facts_read_run_trouble(const struct facts *facts, uint64_t number) {
     const char *trouble = readings_run_trouble(facts->readings, number);
     char text[REASON_SIZE];
-    return facts->open == NULL ? trouble : keep(facts->open, own_words_of_run(facts->state, number, trouble, text));
+    return facts->open == NULL
+               ? trouble
+               : keep(facts->open, own_words_of_run(facts->state, number, trouble, text));
 }
 
-struct target_facts facts_read_target(const struct facts *facts, uint32_t service, const char *zone) {
+struct target_facts facts_read_target(const struct facts *facts, uint32_t service,
+                                      const char *zone) {
     struct open_facts *open = facts->open;
     const struct target_facts found = readings_target(facts->readings, facts->state, service, zone);
     if (open == NULL) {
@@ -64,9 +67,11 @@ struct target_facts facts_read_target(const struct facts *facts, uint32_t servic
                                  .ttl = reduce(open, service, advice_ready, found.ttl)};
 }
 
-struct copies_facts facts_read_copies(const struct facts *facts, uint32_t service, uint32_t capacity, uint32_t region) {
+struct copies_facts facts_read_copies(const struct facts *facts, uint32_t service,
+                                      uint32_t capacity, uint32_t region) {
     struct open_facts *open = facts->open;
-    const struct copies_facts found = readings_copies(facts->readings, facts->state, service, capacity, region);
+    const struct copies_facts found =
+        readings_copies(facts->readings, facts->state, service, capacity, region);
     if (open == NULL) {
         return found;
     }
@@ -121,19 +126,20 @@ static const struct set_checks *reduce_checks(struct open_facts *open, uint32_t 
 
 struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service) {
     struct open_facts *open = facts->open;
-    const struct dns_facts found = readings_dns(facts->ignores_dns ? &readings_none : facts->readings, facts->state, service);
+    const struct dns_facts found =
+        readings_dns(facts->ignores_dns ? &readings_none : facts->readings, facts->state, service);
     if (open == NULL) {
         return found;
     }
     struct dns_facts ret = {.checks = reduce_checks(open, service, found.checks),
-                              .answers = {.asked_ms = found.answers.asked_ms,
-                                          .result = found.answers.result,
-                                          .may_be_cached = found.answers.may_be_cached,
-                                          .is_empty = found.answers.is_empty,
-                                          .may_lag = found.answers.may_lag,
-                                          .has_weakness = found.answers.has_weakness,
-                                          .wrong_servers = found.answers.wrong_servers,
-                                          .silent_servers = found.answers.silent_servers}};
+                            .answers = {.asked_ms = found.answers.asked_ms,
+                                        .result = found.answers.result,
+                                        .may_be_cached = found.answers.may_be_cached,
+                                        .is_empty = found.answers.is_empty,
+                                        .may_lag = found.answers.may_lag,
+                                        .has_weakness = found.answers.has_weakness,
+                                        .wrong_servers = found.answers.wrong_servers,
+                                        .silent_servers = found.answers.silent_servers}};
     (void)TEXT_COPY(ret.answers.words, reduce(open, service, advice_status, found.answers.words));
     /* The words of rehearsals and of the way are only for `ready`. */
     ret.ttl_s = found.ttl_s;
@@ -153,16 +159,18 @@ struct served_facts served_find_facts(const struct facts *facts, uint32_t servic
         return found;
     }
     struct served_facts ret = {.result = found.result,
-                                 .epoch = found.epoch,
-                                 .active = found.active,
-                                 .asked_ms = found.asked_ms};
+                               .epoch = found.epoch,
+                               .active = found.active,
+                               .asked_ms = found.asked_ms};
     (void)TEXT_COPY(ret.words, reduce(open, service, advice_status, found.words));
     return ret;
 }
 
-struct backup_facts facts_read_backup(const struct facts *facts, uint32_t service, uint32_t backup) {
+struct backup_facts facts_read_backup(const struct facts *facts, uint32_t service,
+                                      uint32_t backup) {
     struct open_facts *open = facts->open;
-    const struct backup_facts found = readings_backup(facts->readings, facts->state, service, backup);
+    const struct backup_facts found =
+        readings_backup(facts->readings, facts->state, service, backup);
     if (open == NULL) {
         return found;
     }

@@ -1,5 +1,5 @@
-/* Makes the filtered facts for the HTTP port (explain/open_facts.h). facts_read.c filters the leader's
- * readings in them. */
+/* Makes the filtered facts for the HTTP port (explain/open_facts.h). facts_read.c filters the
+ * leader's readings in them. */
 #include "explain/open_facts.h"
 
 #include <string.h>

@@ -184,7 +184,8 @@ static void add_workers(struct ready *ready, uint32_t capacity) {
     const struct spec_capacity *own = &spec->capacity[capacity];
     bool is_leased = (ready->facts->leased_services >> ready->service & 1) != 0;
     if (own->has_standby && own->standby == 0 && !is_leased &&
-        facts_read_copies(ready->facts, ready->service, capacity, ready->rehearsal->to).are_workers) {
+        facts_read_copies(ready->facts, ready->service, capacity, ready->rehearsal->to)
+            .are_workers) {
         ready_warn(ready, "workers", "one region",
                    "%s would run in both regions after a move or an early raise: %sstart it with "
                    "noctua-hold",

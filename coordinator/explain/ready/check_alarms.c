@@ -84,7 +84,8 @@ static void add_alarm(struct ready *ready, const struct spec_check *check, uint3
     const struct facts *facts = ready->facts;
     struct source_doubts doubts[REGION_MAX] = {0};
     for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
-        doubts[r] = readings_alarm_doubts(facts->readings, facts->state, ready->service, r, check_index);
+        doubts[r] =
+            readings_alarm_doubts(facts->readings, facts->state, ready->service, r, check_index);
         /* The warning that a CloudWatch alarm may fire merely because the region gets no traffic
          * applies only to standbys in which the check runs. The active region (rehearsal->lost)
          * does have traffic. */

@@ -61,7 +61,8 @@ static void find_doubts(const struct ready *ready, uint32_t region,
              * Assume that the check will be as reliable in the standby as it is in the active
              * region (rehearsal->lost). */
             if (check->standby == STANDBY_SKIP && region != ready->rehearsal->lost) {
-                struct check_doubt active = readings_check_doubt(facts->readings, facts->state, ready->service, ready->rehearsal->lost, c);
+                struct check_doubt active = readings_check_doubt(
+                    facts->readings, facts->state, ready->service, ready->rehearsal->lost, c);
                 ret[c].kind = active.kind == DOUBT_NONE ? DOUBT_NONE : DOUBT_NOT_PASSING;
             } else {
                 all_pass = all_pass && ret[c].kind != DOUBT_NOT_PASSING;

@@ -126,7 +126,8 @@ static void add_latch_rights(struct ready *ready, const struct latch_facts *latc
  * accepting changes to the records. */
 void ready_add_latch(struct ready *ready) {
     const struct facts *facts = ready->facts;
-    if (!spec_has_latch(&facts->state->spec.services[ready->service]) || !readings_are_leaders(facts->readings)) {
+    if (!spec_has_latch(&facts->state->spec.services[ready->service]) ||
+        !readings_are_leaders(facts->readings)) {
         return;
     }
     const struct latch_facts latch = facts_read_latch(facts, ready->service);

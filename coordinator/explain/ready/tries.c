@@ -16,7 +16,8 @@ static void warn_of_refused_runbook(struct ready *ready) {
     char why[TRY_OBSTACLE_SIZE];
     for (uint32_t i = 0; i < spec->runbook_count; i++) {
         if (spec->runbooks[i].steps[0].kind == RUN_TRY &&
-            readings_have_unasked_workers(ready->facts->readings, ready->facts->state, ready->service, ready->rehearsal->to, why)) {
+            readings_have_unasked_workers(ready->facts->readings, ready->facts->state,
+                                          ready->service, ready->rehearsal->to, why)) {
             ready_warn(ready, "try", "no obstacle", "runbook %s can't begin: %s",
                        spec->runbooks[i].name, why);
             return;

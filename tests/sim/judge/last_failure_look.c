@@ -23,8 +23,9 @@ static uint32_t read_targets(const struct sim *sim, const struct facts *facts, u
     const struct spec_service *spec = &facts->state->spec.services[s];
     uint64_t healed_ms = (sim->now_us - sim->healed_us) / SIM_MS;
     uint32_t found = DUE;
-    uint32_t count =
-        !readings_are_leaders(facts->readings) ? 0 : spec->zone_count + spec_writes_config(&spec->mongo);
+    uint32_t count = !readings_are_leaders(facts->readings)
+                         ? 0
+                         : spec->zone_count + spec_writes_config(&spec->mongo);
     for (uint32_t i = 0; i < count && found != MEDDLED_WITH; i++) {
         const char *zone = i < spec->zone_count ? spec->zones[i].id : NULL; /* or of the set */
         const struct target_facts target = facts_read_target(facts, s, zone);

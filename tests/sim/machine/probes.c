@@ -236,7 +236,8 @@ void probe_engine_each(const struct probe_engine *engine,
                        void (*visit)(void *context, const struct probe_check_view *check),
                        void *context) {
     for (uint32_t i = 0; i < engine->count; i++) {
-        struct probe_check_view view = {&engine->checks[i].target, &engine->checks[i].debounce, {DOUBT_NONE, 0}};
+        struct probe_check_view view = {
+            &engine->checks[i].target, &engine->checks[i].debounce, {DOUBT_NONE, 0}};
         visit(context, &view);
     }
 }

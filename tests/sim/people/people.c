@@ -77,7 +77,9 @@ static void ask_for_move(const struct act *act, const struct facts *facts, enum 
     char why[TRY_OBSTACLE_SIZE];
     /* The API refuses an order whose preview fails. Other people try apply's own checks. */
     if (preview_move(facts, act->service, kind, to, skip, &preview) != CORE_OK ||
-        (act->is_order && (preview.failing != 0 || readings_forbid_operation(facts->readings, state, act->service, kind, preview.to, why)))) {
+        (act->is_order &&
+         (preview.failing != 0 || readings_forbid_operation(facts->readings, state, act->service,
+                                                            kind, preview.to, why)))) {
         return;
     }
     bool of_admin = execution_kind_is_of_admin(kind);

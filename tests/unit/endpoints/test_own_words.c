@@ -76,12 +76,20 @@ static void read_foreign_texts(struct facts *facts) {
     group.state->spec.services[0].records[0].routing = ROUTING_WEIGHTED;
     scene_trouble_steps(facts, 0, FOREIGN);
     scene_trouble_run(facts, 7, FOREIGN);
-    scene_read_targets(facts, (struct target_facts){.result = TARGET_FOREIGN, .words = FOREIGN, .ttl = FOREIGN});
-    scene_read_copies(facts, 0, 0, (struct copies_facts){.known = true, .words = FOREIGN, .caution = FOREIGN, .manager = MARK, .ready = 3});
-    scene_read_latch(facts, (struct latch_facts){.write_error = FOREIGN, .checks_problem = FOREIGN, .checks_error = FOREIGN});
-    scene_read_answers(facts, (struct dns_answers){.result = ANSWERS_UNVERIFIED, .values = MARK, .words = FOREIGN});
+    scene_read_targets(
+        facts, (struct target_facts){.result = TARGET_FOREIGN, .words = FOREIGN, .ttl = FOREIGN});
+    scene_read_copies(
+        facts, 0, 0,
+        (struct copies_facts){
+            .known = true, .words = FOREIGN, .caution = FOREIGN, .manager = MARK, .ready = 3});
+    scene_read_latch(facts, (struct latch_facts){.write_error = FOREIGN,
+                                                 .checks_problem = FOREIGN,
+                                                 .checks_error = FOREIGN});
+    scene_read_answers(facts, (struct dns_answers){
+                                  .result = ANSWERS_UNVERIFIED, .values = MARK, .words = FOREIGN});
     scene_read_served(facts, (struct served_facts){.result = SERVED_NO, .words = FOREIGN});
-    scene_read_backup(facts, (struct backup_facts){.selector = MARK, .key = MARK, .trouble = FOREIGN});
+    scene_read_backup(facts,
+                      (struct backup_facts){.selector = MARK, .key = MARK, .trouble = FOREIGN});
     struct service_row *row = scene_row(facts);
     row->dns.checks.regions[0] = (struct set_check){SET_CHECK_FAILS, FOREIGN};
     row->zones[0].rehearsal = (struct zone_rehearsal){.result = REHEARSAL_FAILS, .words = FOREIGN};

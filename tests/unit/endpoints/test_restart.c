@@ -36,7 +36,8 @@ enum error_code replica_read_loaded(struct replica *replica, struct state **ret_
 
 static void facts_of(void *context, const struct state *state, struct facts *ret) {
     (void)context;
-    *ret = (struct facts){.state = state, .readings = &readings_none,
+    *ret = (struct facts){.state = state,
+                          .readings = &readings_none,
                           .now_ms = now_ms,
                           .wall_ms = now_ms,
                           .was_caught_up = has_quorum,

@@ -71,7 +71,8 @@ static int setup_leader(void **state) {
     const struct runs_options options = {.loop = &leader.loop,
                                          .clock = &clock,
                                          .drivers = {[KIND_KUBERNETES] = &cluster},
-                                         .readings = &readings, .report = report_of,
+                                         .readings = &readings,
+                                         .report = report_of,
                                          .proposer = {.propose = commit, .state = state_now}};
     *state = leader.group = play_open(WITH_RUNBOOK);
     assert_int_equal(uv_loop_init(&leader.loop), 0);

@@ -415,7 +415,8 @@ TEST(test_a_cold_standby_takes_over_late_from_a_dead_region, SCALED) {
 
 static void expect_peak(struct scene *scene, const struct capacity_seen *seen, uint32_t peak) {
     const struct poller_options options = {
-        .loop = &scene->loop, .readings = scene->readings,
+        .loop = &scene->loop,
+        .readings = scene->readings,
         .clock = &scene->clock,
         .proposer = scene->proposer,
         .every_ms = 60000,
@@ -500,7 +501,8 @@ TEST(test_lowerings_in_aws_take_turns, setup_standby, teardown_scene) {
 
 TEST(test_no_lowering_is_sent_to_a_region_that_has_users, setup_standby, teardown_scene) {
     struct scene *scene = *state;
-    begin_lowering(scene, (struct inspection){.facts.result = TARGET_ELSEWHERE, .points_to = "us-west-2"});
+    begin_lowering(scene,
+                   (struct inspection){.facts.result = TARGET_ELSEWHERE, .points_to = "us-west-2"});
     scene->tick_proposed_ms = scene->group.now_ms;
     commit_all(scene);
     assert_int_equal(scene->sends, 0);

@@ -123,7 +123,7 @@ TEST(test_freezes_are_renewed_in_time_but_not_for_ever) {
         scene_show(&scene, scene_read(&scene), false);
         scene_commit(&scene, COMMAND_ATTEMPT);
         assert_string_equal(scene_trouble(&scene, scene.group.state->services[0].name,
-                                             place_of(&scene, STEP_PROMOTE)),
+                                          place_of(&scene, STEP_PROMOTE)),
                             "no step-down");
     }
     assert_false(scene_send(&scene)->bars_takeover);
@@ -164,9 +164,9 @@ TEST(test_a_refusal_is_forgotten_once_a_request_is_accepted) {
         scene_show(&scene, scene_read(&scene), false);
         scene_commit(&scene, COMMAND_ATTEMPT);
     }
-    assert_string_equal(scene_trouble(&scene, scene.group.state->services[0].name,
-                                         place_of(&scene, STEP_PROMOTE)),
-                        "");
+    assert_string_equal(
+        scene_trouble(&scene, scene.group.state->services[0].name, place_of(&scene, STEP_PROMOTE)),
+        "");
     scene_close(&scene);
 }
 
@@ -187,7 +187,7 @@ TEST(test_handovers_that_fail_become_rarer) {
         assert_true(scene_send(&scene)->pauses_step_down);
         scene_reply(&scene, scene_send(&scene), DRIVER_REPLY_REFUSED, "");
         assert_string_equal(scene_trouble(&scene, scene.group.state->services[0].name,
-                                             place_of(&scene, STEP_PROMOTE)),
+                                          place_of(&scene, STEP_PROMOTE)),
                             "no step-down");
         pass_back_off(&scene);
         scene_show(&scene, scene_read(&scene), false);

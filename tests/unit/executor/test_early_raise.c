@@ -50,7 +50,8 @@ static struct group *begin(void) {
     static const struct clock clock = {tell_time, tell_time, NULL};
     struct group *group = play_open(WITH_COPIES);
     struct spec_service *spec = &group->state->spec.services[0];
-    struct poller_options options = {.clock = &clock, .readings = &readings, .proposer.state = tell_state};
+    struct poller_options options = {
+        .clock = &clock, .readings = &readings, .proposer.state = tell_state};
     options.drivers[spec->capacity[0].kind] = &driver;
     spec->policy.prepare = PREPARE_SUSPECTED;
     spec->capacity[0].has_standby = true;

@@ -145,7 +145,8 @@ static void inspect(struct scene *scene, struct inspection *ret_zone,
                     struct inspection *ret_latch) {
     struct looking looking = {.scene = scene};
     const struct poller_options options = {
-        .loop = &scene->loop, .readings = scene->readings,
+        .loop = &scene->loop,
+        .readings = scene->readings,
         .clock = &scene->clock,
         .proposer = {.state = state_of, .context = &looking},
         .every_ms = 60000,
@@ -186,7 +187,8 @@ TEST(test_a_silent_bucket_is_asked_once_in_a_round, setup_two_buckets, teardown_
     struct scene *scene = *state;
     struct looking looking = {.scene = scene};
     const struct poller_options options = {
-        .loop = &scene->loop, .readings = scene->readings,
+        .loop = &scene->loop,
+        .readings = scene->readings,
         .clock = &scene->clock,
         .proposer = {.state = state_of, .context = &looking},
         .every_ms = 60000,

@@ -75,7 +75,8 @@ TEST(test_ends_while_it_asks) {
     assert_int_equal(uv_loop_init(&leading.loop), 0);
     add_run(leading.group.state, listen_on(&leading));
     struct runs_options options = {.loop = &leading.loop,
-                                   .clock = &clock_system, .readings = &readings,
+                                   .clock = &clock_system,
+                                   .readings = &readings,
                                    .proposer = {.state = state_now, .context = &leading}};
     leading.runs = runs_create(&options);
     runs_lead(leading.runs, true, 1);
@@ -120,14 +121,17 @@ static bool ends_latched_move(uint64_t ago_ms, enum answers_result answers) {
     assert_int_equal(uv_loop_init(&leading.loop), 0);
     struct runs_options options = {
         .loop = &leading.loop,
-        .clock = &clock_system, .readings = &readings,
+        .clock = &clock_system,
+        .readings = &readings,
         .proposer = {.propose = on_proposal, .state = state_now, .context = &leading}};
     leading.runs = runs_create(&options);
     step_is_done = false;
     readings_forget(&readings);
     readings.asks_name_servers[KIND_ROUTE53] = answers != ANSWERS_OFF;
-    readings_row(&readings, state, 0)->dns = (struct dns_reading){.spec_index = state->spec_index,
-        .moment = dns_moment_of(&state->services[0]), .answers.result = answers};
+    readings_row(&readings, state, 0)->dns =
+        (struct dns_reading){.spec_index = state->spec_index,
+                             .moment = dns_moment_of(&state->services[0]),
+                             .answers.result = answers};
     runs_lead(leading.runs, true, 1);
     while (readings_run_trouble(&readings, state->runs[0].number)[0] == '\0' && !step_is_done) {
         (void)uv_run(&leading.loop, UV_RUN_ONCE);

@@ -201,8 +201,7 @@ TEST(test_any_other_reply_is_read_for) {
         }
         scene_reply(&scene, sent, rows[i].reply, "in the target's words");
         assert_true(scene_is_quiet(&scene));
-        assert_string_equal(scene_trouble(&scene, "nocturnal", DNS),
-                            "in the target's words");
+        assert_string_equal(scene_trouble(&scene, "nocturnal", DNS), "in the target's words");
         assert_int_equal(scene_step(&scene, 0, DNS)->phase, STEP_ATTEMPTED);
         scene_pass_ms(&scene, 49);
         scene_turn(&scene);

@@ -42,7 +42,8 @@ static void open_with(uint32_t zone, uint32_t answers, uint32_t latch, uint32_t 
 
 static void judge(bool takes_back) {
     group.input.now_ms = group.now_ms;
-    const struct facts facts = {.state = group.state, .policy = &group.input, .readings = &readings_none};
+    const struct facts facts = {
+        .state = group.state, .policy = &group.input, .readings = &readings_none};
     adoption_judge(&facts, 0, &found, takes_back, &verdict);
 }
 
@@ -207,7 +208,8 @@ TEST(a_watched_primary_alone_does_not_take_a_first_adoption_away_from_home) {
 TEST(an_adoption_waits_for_the_first_readings_until_it_sees_a_primary) {
     open_with(E, UNREAD, LACKING, LACKING);
     watch_database(0);
-    const struct facts facts = {.state = group.state, .policy = &group.input, .readings = &readings_none};
+    const struct facts facts = {
+        .state = group.state, .policy = &group.input, .readings = &readings_none};
     static const struct {
         enum database_role east, west;
         bool waits;

@@ -151,7 +151,8 @@ TEST(test_overrides, SHOWN) {
 
 static void find_foreign_change(struct facts *facts, enum target_remedy remedy) {
     scene_read_targets(facts, (struct target_facts){.result = TARGET_FOREIGN,
-                                 .words = "a repair would change: A 1, A 2", .remedy = remedy});
+                                                    .words = "a repair would change: A 1, A 2",
+                                                    .remedy = remedy});
 }
 
 TEST(test_foreign_change, SHOWN) {
@@ -302,7 +303,8 @@ TEST(test_a_cure_skips_what_would_refuse_it, SHOWN) {
                 "nocturnal --skip vetoed --reason \"...\"");
 }
 
-static const struct target_facts immovable = {.result = TARGET_IMMOVABLE, .words = "no move to us-west-2"};
+static const struct target_facts immovable = {.result = TARGET_IMMOVABLE,
+                                              .words = "no move to us-west-2"};
 
 /* Nobody has changed anything, and only the zone's owner can mend it. */
 TEST(test_records_that_can_not_be_moved, SHOWN) {

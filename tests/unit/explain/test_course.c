@@ -415,7 +415,10 @@ TEST(test_users_may_be_where_a_zone_points, SHOWN) {
     open_with(WITH_NORTH);
     scene_facts(&group, LEADER_PLACE, &facts);
     for (size_t i = 0; i < ARRAY_LENGTH(zones); i++) {
-        scene_read_targets(&facts, (struct target_facts){.result = TARGET_FOREIGN, .words = "edited", .remedy = TARGET_REMEDY_REPAIR, .points_to = zones[i].points_to});
+        scene_read_targets(&facts, (struct target_facts){.result = TARGET_FOREIGN,
+                                                         .words = "edited",
+                                                         .remedy = TARGET_REMEDY_REPAIR,
+                                                         .points_to = zones[i].points_to});
         keep(document_status(&facts));
         assert_int_equal(json_array_size(at("services.0.users_may_be_in")), zones[i].region_count);
     }

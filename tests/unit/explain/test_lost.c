@@ -363,7 +363,9 @@ TEST(test_an_old_side_is_not_adopted_unwarned, SHOWN_WITH_SET) {
     assert_int_equal(preview_move(&facts, 0, EXECUTION_ADOPT, EAST, 0, &preview), CORE_OK);
     keep(document_plan(&facts, &preview));
     assert_true(json_is_null(at("loss")));
-    scene_read_targets(&facts, (struct target_facts){.result = TARGET_FOREIGN, .words = "the old side is up", .of_old_side = true});
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_FOREIGN,
+                                                     .words = "the old side is up",
+                                                     .of_old_side = true});
     keep(document_plan(&facts, &preview));
     assert_string_equal(json_string_value(json_object_get(at("loss"), "text")),
                         "writes acknowledged since the forced config of epoch 2: the side that has "
@@ -399,7 +401,8 @@ TEST(test_a_forced_config_needs_a_write_concern, SHOWN_WITH_SET) {
         set.members[W2].votes = !rows[r].east_is_the_majority;
         tell();
         scene_facts(&group, LEADER_PLACE, &facts);
-        scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT, .write_concern = concern});
+        scene_read_targets(&facts,
+                           (struct target_facts){.result = TARGET_RIGHT, .write_concern = concern});
         assert_int_equal(document_ready_move(&facts, 0, WEST, &preview), CORE_OK);
         keep(document_ready(&facts, &preview, &ready));
         const json_t *list = json_object_get(document, "rows");

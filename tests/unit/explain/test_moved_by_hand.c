@@ -34,7 +34,10 @@ static struct facts facts;
 
 static void point_records_to(const char *region) {
     scene_facts(&group, LEADER_PLACE, &facts);
-    scene_read_targets(&facts, (struct target_facts){.result = TARGET_ELSEWHERE, .words = CHANGED, .remedy = TARGET_REMEDY_REPAIR, .points_to = region});
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_ELSEWHERE,
+                                                     .words = CHANGED,
+                                                     .remedy = TARGET_REMEDY_REPAIR,
+                                                     .points_to = region});
 }
 
 static void observe(const enum opinion_value seen[REGION_MAX]) {

@@ -31,7 +31,9 @@ static int set_up_with_ttl(void **state) {
 static void look(struct facts *ret) {
     scene_facts(&group, LEADER_PLACE, ret);
     for (uint32_t c = 0; c < spec()->capacity_count && ready_copies != UINT32_MAX; c++) {
-        scene_read_copies(ret, c, NONE_INDEX, (struct copies_facts){.known = true, .asked = ready_copies, .ready = ready_copies});
+        scene_read_copies(
+            ret, c, NONE_INDEX,
+            (struct copies_facts){.known = true, .asked = ready_copies, .ready = ready_copies});
     }
 }
 
@@ -122,7 +124,8 @@ TEST(test_the_plan_promises_no_failover_that_would_not_come, PROMISED) {
 TEST(test_the_ttl_of_the_spec_counts_only_if_the_zone_has_it, PROMISED) {
     struct facts facts;
     look(&facts);
-    scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT, .ttl = "300s in the zone"});
+    scene_read_targets(&facts,
+                       (struct target_facts){.result = TARGET_RIGHT, .ttl = "300s in the zone"});
     keep(document_status(&facts));
     expect_text("services.0.served.text", "about 102s, plus the time for caches to expire");
 }

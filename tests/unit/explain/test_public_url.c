@@ -175,8 +175,9 @@ TEST(status_cautions_only_if_users_are_known_to_fail, SHOWN) {
     expect_null("users");
     size_t concerns_before = json_array_size(at("concerns"));
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        scene_read_served(&facts, (struct served_facts){
-            .result = rows[i].result, .asked_ms = facts.now_ms - 5, .words = "why"});
+        scene_read_served(&facts, (struct served_facts){.result = rows[i].result,
+                                                        .asked_ms = facts.now_ms - 5,
+                                                        .words = "why"});
         keep(document_service(&facts, 0));
         expect_text("users.result", rows[i].word);
         expect_text("users.text", rows[i].text);

@@ -36,7 +36,8 @@ static struct spec_capacity *add_app(void) {
 /* "" means that nothing speaks against the operation. */
 static void expect_obstacle(enum execution_kind kind, const char *part) {
     const struct facts facts = look();
-    assert_int_equal(readings_forbid_operation(facts.readings, facts.state, 0, kind, WEST, text), part[0] != '\0');
+    assert_int_equal(readings_forbid_operation(facts.readings, facts.state, 0, kind, WEST, text),
+                     part[0] != '\0');
     assert_non_null(strstr(text, part));
 }
 

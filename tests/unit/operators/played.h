@@ -47,9 +47,9 @@ struct played {
     struct handed handed[CALL_MAX]; /* in order; freed by tear_down */
     uint32_t handed_count;
     enum error_code pass_fate; /* ERROR_OK: nodes take what is passed on */
-    bool steps_wait; /* the trouble of each step is its service's name */
-    bool hold;            /* proposals and barriers wait */
-    enum error_code fate; /* of proposals; ERROR_OK: applied */
+    bool steps_wait;           /* the trouble of each step is its service's name */
+    bool hold;                 /* proposals and barriers wait */
+    enum error_code fate;      /* of proposals; ERROR_OK: applied */
     enum error_code barrier_fate;
     struct latch_survey_result latch; /* what a look at one finds */
     bool server_closed;

@@ -107,7 +107,8 @@ static void run_for(uint64_t duration_ms) {
     }
 }
 
-static void note_lateness(void *context, const struct alarm_check *check, struct source_doubts doubts) {
+static void note_lateness(void *context, const struct alarm_check *check,
+                          struct source_doubts doubts) {
     bool *are_late = context;
     are_late[check->service] = doubts.kinds >> SOURCE_ASKED_LATE & 1;
 }

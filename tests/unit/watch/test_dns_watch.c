@@ -64,7 +64,8 @@ TEST(test_many_outages_take_turns_with_the_other_services) {
     static const struct driver_ops ops = {.zone = &zone_ops};
     struct zone_driver zones = {.driver.ops = &ops, .lookup.address = "127.0.0.1:53"};
     const struct poller_options options = {
-        .loop = &scene.loop, .readings = scene.readings,
+        .loop = &scene.loop,
+        .readings = scene.readings,
         .clock = &scene.clock,
         .proposer = scene.proposer,
         .every_ms = EVERY_MS,
@@ -117,7 +118,8 @@ static void open_own_zone(uint32_t count) {
     spec_make_zone_own(&own.scene.group.state->spec.services[0].zones[0]);
     own.zones = (struct zone_driver){.driver.ops = &ops};
     zone_lookup_init(&own.zones.lookup, &own.scene.loop, "zone", true);
-    const struct poller_options options = {.loop = &own.scene.loop, .readings = own.scene.readings,
+    const struct poller_options options = {.loop = &own.scene.loop,
+                                           .readings = own.scene.readings,
                                            .clock = &own.scene.clock,
                                            .proposer = own.scene.proposer,
                                            .every_ms = EVERY_MS,

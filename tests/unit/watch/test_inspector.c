@@ -21,7 +21,8 @@ static const struct state *state_of(void *context) {
 static void begin(struct looking *looking, struct scene *scene) {
     *looking = (struct looking){.scene = scene};
     const struct poller_options options = {
-        .loop = &scene->loop, .readings = scene->readings,
+        .loop = &scene->loop,
+        .readings = scene->readings,
         .clock = &scene->clock,
         .proposer = {.state = state_of, .context = looking},
         .every_ms = EVERY_MS,

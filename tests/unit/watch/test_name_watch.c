@@ -31,7 +31,8 @@ static const struct state *state_of(void *context) {
 
 static void begin(struct scene *scene) {
     static const struct driver_ops ops = {.read = read_zone};
-    const struct poller_options options = {.loop = &scene->loop, .readings = scene->readings,
+    const struct poller_options options = {.loop = &scene->loop,
+                                           .readings = scene->readings,
                                            .clock = &scene->clock,
                                            .proposer = {.state = state_of},
                                            .drivers = {[KIND_ROUTE53] = &test.driver.driver}};
@@ -78,7 +79,9 @@ static void answer(bool is_whole) {
 /* Returns the number of findings, or -1 if the zone hasn't been judged. */
 static int count_findings(void) {
     struct name_findings findings = {.count = 0};
-    return readings_add_name_findings(test.scene->readings, test.scene->group.state, 0, &findings) ? (int)findings.count : -1;
+    return readings_add_name_findings(test.scene->readings, test.scene->group.state, 0, &findings)
+               ? (int)findings.count
+               : -1;
 }
 
 static bool lists_from_start(void) {

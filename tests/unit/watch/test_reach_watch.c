@@ -114,7 +114,8 @@ static void begin(struct spec *spec) {
     free(spec);
     node.clock = (struct clock){.boottime_ms = boottime_ms};
     node.driver.ops = &played_ops;
-    struct poller_options options = {.clock = &node.clock, .readings = readings_create(),
+    struct poller_options options = {.clock = &node.clock,
+                                     .readings = readings_create(),
                                      .proposer = {.state = state_of},
                                      .every_ms = EVERY_MS,
                                      .drivers = SCENE_DRIVERS(&node)};

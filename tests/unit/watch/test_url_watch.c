@@ -34,7 +34,8 @@ static const struct state *state_of(void *context) {
 }
 
 static void begin(struct scene *scene, int status) {
-    const struct poller_options options = {.loop = &scene->loop, .readings = scene->readings,
+    const struct poller_options options = {.loop = &scene->loop,
+                                           .readings = scene->readings,
                                            .clock = &scene->clock,
                                            .proposer = {.state = state_of},
                                            .every_ms = EVERY_MS,
@@ -91,7 +92,8 @@ static unsigned poll_after(struct poller *poller, uint64_t ms) {
 }
 
 static enum served_result served(void) {
-    const struct served_facts facts = readings_served(test.scene->readings, test.scene->group.state, 0);
+    const struct served_facts facts =
+        readings_served(test.scene->readings, test.scene->group.state, 0);
     return facts.result;
 }
 

@@ -231,18 +231,10 @@ void node_facts(void *context, struct facts *ret);
 /* Like node_facts, but for the state `on_disk`, which was built from the whole log on this node's
  * disk and may include uncommitted entries. */
 void node_disk_facts(void *context, const struct state *on_disk, struct facts *ret);
-/* Reads the service's latch now, for `noctuactl dns prepare`, and passes the result to `callback`.
- * The operators' server calls this function through the pointer `look_at_latch` in struct
- * operator_calls. */
-void node_read_latch(void *context, uint32_t service, struct latch_wish wish,
-                     latch_surveyed_cb callback, void *callback_context);
-/* Judges the service's DNS names now, for `noctuactl adopt` (`survey_names` in struct
- * operator_calls). */
-void node_survey_names(void *context, uint32_t service, name_survey_cb callback,
-                       void *callback_context);
-/* Begins a selftest or finds its report (`selftest` in struct operator_calls). */
-const struct selftest_report *node_selftest(void *context, const struct selftest_plan *plan,
-                                            bool begins);
+
+/* --- operator_calls.c --- */
+
+struct operator_calls node_operator_calls(struct noctuad *node);
 
 /* --- outage_watch.c --- */
 

@@ -18,7 +18,8 @@ struct cloudwatch_checks *cloudwatch_checks_create(const struct poller_options *
  * refer to the applied spec. */
 void cloudwatch_checks_configure(struct cloudwatch_checks *checks, struct probe_engine *engine,
                                  const struct probe_target *targets, uint32_t count);
-/* Writes the doubts about each alarm's last answer into the table of readings. The checks must have the applied spec. */
+/* Writes the doubts about each alarm's last answer into the table of readings. The checks must have
+ * the applied spec. */
 void cloudwatch_checks_write_doubts(struct cloudwatch_checks *checks);
 
 #endif

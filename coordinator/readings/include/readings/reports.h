@@ -22,10 +22,14 @@ extern const size_t probe_reason_count;
 const struct probe_reason *probe_reason_find(const char *code);
 
 /* Returns the node's opinion of the region, or NULL unless the input has a current report of it. */
-const struct report_opinion *reports_opinion(const struct state *state, const struct policy_input *input, uint32_t node, uint32_t service, uint32_t region);
+const struct report_opinion *reports_opinion(const struct state *state,
+                                             const struct policy_input *input, uint32_t node,
+                                             uint32_t service, uint32_t region);
 /* Returns the opinion that names the region's worst check. That is the check which has been failing
  * longest on any node. If no check fails, it is one that some node can't carry out at all. Returns
  * NULL if there is neither. */
-const struct report_opinion *reports_worst_opinion(const struct state *state, const struct policy_input *input, uint32_t service, uint32_t region);
+const struct report_opinion *reports_worst_opinion(const struct state *state,
+                                                   const struct policy_input *input,
+                                                   uint32_t service, uint32_t region);
 
 #endif

@@ -48,14 +48,13 @@ static inline bool inspection_is_early(const struct service *service) {
 
 /* Returns true if no operation can have changed the target since the reading began. */
 static inline bool inspection_is_current(const struct inspection *reading,
-                                             const struct service *service) {
-    return reading->epoch == service->epoch &&
-           (!reading->is_early || inspection_is_early(service));
+                                         const struct service *service) {
+    return reading->epoch == service->epoch && (!reading->is_early || inspection_is_early(service));
 }
 
 struct zone_row {
     char id[DNS_NAME_SIZE];
-    struct inspection target;    /* watch/inspector.c */
+    struct inspection target;        /* watch/inspector.c */
     struct zone_rehearsal rehearsal; /* watch/rehearsal_watch.c */
 };
 
@@ -186,8 +185,8 @@ struct service_row {
     char name[NAME_SIZE];
     struct zone_row zones[ZONE_MAX];
     struct inspection set, latch_object; /* watch/inspector.c */
-    struct latch_reading latch;              /* watch/latch_watch.c */
-    struct dns_reading dns;                  /* watch/dns_watch.c */
+    struct latch_reading latch;          /* watch/latch_watch.c */
+    struct dns_reading dns;              /* watch/dns_watch.c */
     /* executor/task.c: why each step of the execution with this epoch makes no progress. */
     uint64_t troubles_epoch;
     char *step_troubles[STEP_MAX];
