@@ -24,6 +24,7 @@ foreach module : [
   'codec',
   'released',
   'config',
+  'readings',
   'program',
   'net',
   'mongo',
