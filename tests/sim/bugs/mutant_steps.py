@@ -192,7 +192,7 @@ STEP_MUTANTS = {
         "an answer of a name server ends the outage, although it names the region that has failed",
         ["no outage ends before users are served (45)"],
         [("coordinator/readings/outage_news.c", "        return see_unserved(answers.words, answers.asked_ms);",
-          "        return see_served(facts, memory, OUTAGE_PROOF_NAME_SERVERS, answers.asked_ms);")],
+          "        return see_served(known, memory, OUTAGE_PROOF_NAME_SERVERS, answers.asked_ms);")],
         options=("--staged", "stuck-records"),
     ),
     "released-is-served": Mutant(
