@@ -1,5 +1,6 @@
 /* Every gate both ways, as read for an automatic move and for an operator's, and skipped by name.
  */
+#include "core/order.h"
 #include "core_test.h"
 #include "event_words.h"
 
@@ -206,4 +207,108 @@ TEST(test_nodes_in_two_regions_are_too_few_observers, ADOPTED) {
     (void)group_read_gates(group, FOR_AUTOMATIC, 0, gates);
     assert_int_equal(gates[GATE_OBSERVERS].result, GATE_FAIL);
     assert_int_equal(gates[GATE_OBSERVERS].limit, VERDICT_REGIONS_MIN);
+}
+
+/* Returns the gates that fail for the order. */
+static uint32_t order(const struct group *group, enum execution_kind kind, uint32_t to,
+                      uint32_t skip) {
+    static struct command_move command;
+    const struct order asked = {.kind = kind, .to = to, .skip = skip};
+    assert_int_equal(order_build(group->state, &group->input, &asked, &command), CORE_OK);
+    memcpy(gates, command.gates, sizeof gates);
+    return gates_failing(gates);
+}
+
+static enum gate_cause cause_of_readiness(void) {
+    return gate_cause(GATE_TARGET_READY, &gates[GATE_TARGET_READY]);
+}
+
+TEST(test_each_kind_of_order_has_its_own_gates, ADOPTED) {
+    struct group *group = *state;
+    const uint32_t of_all = GATE_BIT(GATE_PAUSED);
+    const uint32_t of_upkeep = of_all | GATE_BIT(GATE_DEBTS) | GATE_BIT(GATE_TARGET_READY);
+    pause_all(group);
+    automation(group);
+    cooldown(group);
+    group_service(group)->debt_count = DEBT_MAX;
+    group_service(group)->opinions[WEST][EU].value = OPINION_DOWN;
+    group_service(group)->opinions[WEST][EAST].value = OPINION_DOWN;
+    group->input.fence_epochs[0] = group_service(group)->epoch + 1;
+    const struct {
+        enum gate_purpose purpose;
+        uint32_t failing;
+    } purposes[] = {
+        {FOR_FAILOVER, of_upkeep | GATE_BIT(GATE_TARGET_HEALTHY)},
+        {FOR_SWITCHOVER, of_upkeep | GATE_BIT(GATE_TARGET_HEALTHY)},
+        {FOR_UPKEEP, of_upkeep},
+        {FOR_ADOPTION, of_all | GATE_BIT(GATE_DEBTS)},
+        {FOR_STANDBY, of_all | GATE_BIT(GATE_COOLDOWN)},
+    };
+    for (size_t i = 0; i < ARRAY_LENGTH(purposes); i++) {
+        assert_int_equal(group_read_gates(group, purposes[i].purpose, 0, gates),
+                         purposes[i].failing);
+    }
+    assert_int_equal(group_read_gates(group, FOR_AUTOMATIC, 0, gates),
+                     group_read_gates(group, FOR_REHEARSAL, 0, gates) | GATE_BIT(GATE_VERDICT) |
+                         GATE_BIT(GATE_CONFIRMED));
+}
+
+TEST(test_only_a_switchover_asks_whether_dns_can_follow, ADOPTED) {
+    struct group *group = *state;
+    const uint32_t ready = GATE_BIT(GATE_TARGET_READY);
+    group->input.readings[0].refused_regions = BIT(WEST);
+    group->state->spec.services[0].policy.switchover_needs_dns = false;
+    assert_int_equal(order(group, EXECUTION_SWITCHOVER, WEST, 0), 0);
+    assert_int_equal(cause_of_readiness(), CAUSE_LACKS_DNS);
+    group->state->spec.services[0].policy.switchover_needs_dns = true;
+    assert_int_equal(order(group, EXECUTION_SWITCHOVER, WEST, 0), ready);
+    assert_int_equal(order(group, EXECUTION_SWITCHOVER, WEST, ready), 0);
+    assert_int_equal(cause_of_readiness(), CAUSE_LACKS_DNS);
+    assert_int_equal(order(group, EXECUTION_FAILOVER, WEST, 0), 0);
+    assert_int_equal(cause_of_readiness(), CAUSE_NONE);
+}
+
+TEST(test_a_zone_that_cannot_sign_holds_only_a_move_out_of_a_living_region, ADOPTED) {
+    struct group *group = *state;
+    group->input.readings[0].cannot_sign = true;
+    assert_int_equal(order(group, EXECUTION_FAILOVER, WEST, 0), GATE_BIT(GATE_TARGET_READY));
+    assert_int_equal(cause_of_readiness(), CAUSE_UNSIGNED);
+    assert_int_equal(order(group, EXECUTION_REPAIR, EAST, 0), 0);
+    assert_true(group_run(group, WITHOUT_EAST, east_down, 20, 1000, has_suspect));
+    assert_int_equal(order(group, EXECUTION_FAILOVER, WEST, 0), 0);
+}
+
+TEST(test_a_follower_is_not_asked_for_the_clocks, ADOPTED) {
+    struct group *group = *state;
+    group->input.reports[EAST] = group->input.reports[EU] = NULL;
+    (void)read_gates(group, true, 0);
+    assert_int_equal(gates[GATE_CLOCK].result, GATE_FAIL);
+    group->input.lacks_clocks = true;
+    (void)read_gates(group, true, 0);
+    assert_int_equal(gates[GATE_CLOCK].result, GATE_NOT_APPLICABLE);
+}
+
+/* Released logs and snapshots hold these values. */
+TEST(test_the_causes_keep_their_stored_values) {
+    static const struct {
+        enum gate gate;
+        uint32_t below_max;
+    } stored[GATE_CAUSE_COUNT] = {
+        [CAUSE_FRUITLESS] = {GATE_FLAPPING, 0},
+        [CAUSE_COLD] = {GATE_TARGET_HEALTHY, 0},
+        [CAUSE_WAS_DOWN] = {GATE_TARGET_HEALTHY, 1},
+        [CAUSE_NO_DESTINATION] = {GATE_TARGET_HEALTHY, 2},
+        [CAUSE_AWAITS_PROMOTION] = {GATE_TARGET_HEALTHY, 3},
+        [CAUSE_NEWER_FENCE] = {GATE_TARGET_READY, 0},
+        [CAUSE_LACKS_DNS] = {GATE_TARGET_READY, 1},
+        [CAUSE_NEEDS_FAILOVER] = {GATE_TARGET_READY, 2},
+        [CAUSE_UNSIGNED] = {GATE_TARGET_READY, 3},
+        [CAUSE_OLD_SIDE] = {GATE_MONGO_CONFIG, 0},
+    };
+    for (enum gate_cause cause = CAUSE_NONE + 1; cause < GATE_CAUSE_COUNT; cause++) {
+        struct gate_reading reading = gate_reading_with_cause(GATE_FAIL, cause, 0);
+        assert_true(reading.value == UINT64_MAX - stored[cause].below_max);
+        assert_int_equal(gate_cause(stored[cause].gate, &reading), cause);
+        assert_int_equal(gate_cause(GATE_COOLDOWN, &reading), CAUSE_NONE);
+    }
 }
