@@ -146,5 +146,7 @@ uint64_t service_last_move_ms(const struct state *state, uint32_t service);
  * FLAP_WINDOW_MS. */
 uint32_t service_recent_moves(const struct state *state, uint32_t service);
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service);
+/* Counts the moves as service_recent_moves would once committed time has reached `time_ms`. */
+uint32_t service_recent_moves_at(const struct state *state, uint32_t service, uint64_t time_ms);
 
 #endif

@@ -78,11 +78,15 @@ static uint32_t count_within(const uint64_t times_ms[RECENT_MOVE_MAX], uint64_t 
     return count;
 }
 
-uint32_t service_recent_moves(const struct state *state, uint32_t service) {
+uint32_t service_recent_moves_at(const struct state *state, uint32_t service, uint64_t time_ms) {
     const struct service *s = &state->services[service];
     uint64_t window_ms = state->spec.services[service].policy.max_moves_window_ms;
-    return count_within(s->recent_move_ms, window_ms, state->time_ms) +
+    return count_within(s->recent_move_ms, window_ms, time_ms) +
            old_move_is_uncounted(&s->execution);
+}
+
+uint32_t service_recent_moves(const struct state *state, uint32_t service) {
+    return service_recent_moves_at(state, service, state->time_ms);
 }
 
 uint32_t service_recent_unsuspects(const struct state *state, uint32_t service) {

@@ -20,6 +20,7 @@ struct asking {
     enum gate_purpose purpose;
     uint32_t service, to;
     bool has_destination;
+    uint64_t time_ms;
     const struct service *s;
     const struct spec_service *spec;
     struct gate_evidence evidence;
@@ -153,10 +154,6 @@ static struct gate_reading read_in_progress(const struct asking *a) {
     return make_gate_reading(!is_half_moved, 0, 0);
 }
 
-static bool has_ended_by_now(const struct asking *a, uint64_t end_ms) {
-    return a->question->time_ms != 0 && end_ms <= a->question->time_ms;
-}
-
 static struct gate_reading read_cooldown(const struct asking *a) {
     const struct state *state = a->state;
     uint64_t end_ms = service_last_move_ms(state, a->service);
@@ -164,26 +161,23 @@ static struct gate_reading read_cooldown(const struct asking *a) {
     if (end_ms == 0) {
         return make_gate_reading(true, UINT64_MAX, limit_ms);
     }
-    uint64_t since_ms = state->time_ms > end_ms ? state->time_ms - end_ms : 0;
-    return make_gate_reading(since_ms >= limit_ms || bounds_exempt_move(state, a->service) ||
-                                 has_ended_by_now(a, end_ms + limit_ms),
+    uint64_t since_ms = a->time_ms > end_ms ? a->time_ms - end_ms : 0;
+    return make_gate_reading(since_ms >= limit_ms || bounds_exempt_move(state, a->service),
                              since_ms, limit_ms);
 }
 
 static struct gate_reading read_flapping(const struct asking *a) {
     const struct state *state = a->state;
-    uint32_t moves = service_recent_moves(state, a->service);
+    uint32_t moves = service_recent_moves_at(state, a->service, a->time_ms);
     uint32_t limit = a->spec->policy.max_moves;
-    bool has_ended = has_ended_by_now(a, policy_flapping_end_ms(state, a->service));
     bool is_undo = a->purpose == FOR_TURN && a->to == move_users_region(a->s);
-    if (!is_undo && state->time_ms < bounds_fruitless_end_ms(state, a->service)) {
-        return gate_reading_with_cause(has_ended ? GATE_PASS : GATE_FAIL, CAUSE_FRUITLESS, limit);
+    if (!is_undo && a->time_ms < bounds_fruitless_end_ms(state, a->service)) {
+        return gate_reading_with_cause(GATE_FAIL, CAUSE_FRUITLESS, limit);
     }
     if (a->purpose == FOR_TURN) {
         return not_applicable; /* a turn continues a move that `max_moves` has allowed */
     }
-    return make_gate_reading(moves < limit || bounds_exempt_move(state, a->service) || has_ended,
-                             moves, limit);
+    return make_gate_reading(moves < limit || bounds_exempt_move(state, a->service), moves, limit);
 }
 
 static struct gate_reading read_debts(const struct asking *a) {
@@ -396,6 +390,7 @@ uint32_t gates_read(const struct state *state, const struct policy_input *input,
                        .service = service,
                        .to = question->to,
                        .has_destination = question->to < state->spec.region_count,
+                       .time_ms = larger(state->time_ms, question->time_ms),
                        .s = &state->services[service],
                        .spec = &state->spec.services[service],
                        .evidence = question->evidence != NULL

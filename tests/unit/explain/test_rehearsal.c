@@ -595,3 +595,18 @@ TEST(test_a_joining_node_has_an_opinion_and_no_vote, WELL) {
     assert_int_equal(rehearsal.leaders, WITHOUT_EAST);
     assert_null(rehearsal_obstacle(&rehearsal));
 }
+
+/* Committed time stands still in an idle group. */
+TEST(test_cooldown_and_flapping_are_measured_until_now, WELL) {
+    struct service *s = group_service(&group);
+    struct spec_policy *policy = &group.state->spec.services[0].policy;
+    group.state->time_ms = group.wall_ms - 3600000;
+    s->last_move_end_ms = s->recent_move_ms[0] = s->recent_move_ms[1] = group.state->time_ms;
+    policy->max_moves_window_ms = 1800000;
+    assert_true(is_ready());
+    expect_row("cooldown", "pass", "60m");
+    expect_row("flapping", "pass", "0");
+    s->fruitless_ms[0] = s->fruitless_ms[1] = group.state->time_ms - 1000;
+    assert_true(is_ready());
+    expect_row("flapping", "pass", "0");
+}
