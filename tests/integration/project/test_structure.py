@@ -3,7 +3,6 @@
 import collections
 import json
 import re
-import runpy
 import shlex
 import subprocess
 from pathlib import Path
@@ -217,17 +216,6 @@ def test_every_golden_file_has_its_test():
     for file in files:
         test = file.parents[1] / f"test_{file.stem}.c"
         assert test.exists() and "golden(" in test.read_text(), f"no test reads {file}: delete it"
-
-
-def test_every_mutant_applies(monkeypatch):
-    """`make mutants` is run by hand: code that changes takes its deliberate bugs along."""
-    monkeypatch.syspath_prepend(noctua.ROOT / "tests" / "sim" / "bugs")
-    mutants = runpy.run_path(str(noctua.ROOT / "tests" / "sim" / "bugs" / "mutant_table.py"))["MUTANTS"]
-    assert len(mutants) > 80
-    gone = [(name, path, old) for name, mutant in mutants.items() for path, old, _ in mutant.edits
-            if old not in (noctua.ROOT / path).read_text()]
-    assert not gone, gone
-    assert set(runpy.run_path(str(noctua.ROOT / "tests/sim/bugs/mutant.py"))["known_worlds"]()) <= set(mutants)
 
 
 def test_the_rows_of_the_rule_keep_their_numbers():

@@ -3,7 +3,6 @@
 from pathlib import Path
 from typing import NamedTuple
 
-CORE = "coordinator/core/"
 # A mutant's night has no fault, but serves clearly fewer requests than without the bug.
 SERVES_LESS = "served"
 WORLDS = Path(__file__).with_name("worlds")
@@ -12,7 +11,7 @@ WORLDS = Path(__file__).with_name("worlds")
 class Mutant(NamedTuple):
     what: str
     about: list  # the invariants that it breaks, as the judges name them
-    edits: list  # each is a file, the old text and the new text
+    edits: list  # see edits.py
     small_limits: bool = False  # tables that are soon full (core/limits.h)
     options: tuple = ()  # worlds in which it shows more often
 

@@ -5,12 +5,8 @@ Three checks matter too rarely even then, and have only unit tests (test_rulings
 evidence, a person's failover gives way to no automatic one, and no move out of a living region is exempt.
 """
 
-from mutant import CORE, Mutant
-
-MOVE = CORE + "move.c"
-TURN = CORE + "apply/turn.c"
-DECIDE = CORE + "apply/decide.c"
-BOUNDS = CORE + "recent_moves.c"
+from edits import condition, replace
+from mutant import Mutant
 
 TURNED = "only some moves are turned (38)"
 ENDED = "only some moves are ended (38)"
@@ -25,9 +21,9 @@ RANDOM_SET = ("--random-rule", "--with", "setbacks,steer-config,lease")
 
 
 def turn_ignores(gate):
-    return [(MOVE, "        if (gates[i].fails) {", f"        if (gates[i].fails && gates[i].gate != {gate}) {{"),
-            (CORE + "verdict/gates.c", "if (!is_for(a, row->purposes)) {",
-             f"if (!is_for(a, row->purposes) || (a->purpose == FOR_TURN && a->gate == {gate})) {{")]
+    return (replace("move_turn_gate", "if (gates[i].fails)", f"if (gates[i].fails && gates[i].gate != {gate})")
+            + replace("read_gate", "!is_for(a, row->purposes)",
+                      f"!is_for(a, row->purposes) || (a->purpose == FOR_TURN && a->gate == {gate})"))
 
 
 def mutant(what, about, edits, options=RANDOM):
@@ -38,53 +34,55 @@ LEASE = {
     "lease-taken-at-once": mutant(
         "a move takes the lease while it prepares",
         ["a preparation keeps the lease (39)"],
-        [(CORE + "lease.c", "lease != NULL && lease->phase == STEP_WAITING", "false")],
+        replace("keeps_lease", "lease != NULL && lease->phase == STEP_WAITING", "false"),
         options=("--with", "setbacks,cold,errors,lease")),
     "lease-back-beside-promotion": mutant(
         "the active region regains its lease although a replaced move has promoted another region",
         ["no lease beside a promotion (36)"],
-        [(CORE + "lease.c", "!s->promoted_away;", "true;")]),
+        replace("lease_region", "!s->promoted_away;", "true;")),
 }
 
 REPLACEMENTS = {
     "turn-without-evidence": mutant(
         "a move that no failure began is redirected",
         [EVIDENCE],
-        [(MOVE, "(has_evidence || region == move_users_region(s) || region == s->active);", "true;")]),
+        replace("move_may_turn_to", "(has_evidence || region == move_users_region(s) || region == s->active);",
+                "true;")),
     "turn-after-arrival": mutant(
         "a move is turned although the users have arrived",
         [TURNED],
-        [(MOVE, " && (move_is_leaving(s) || !move_has_switched(execution)) &&", " &&")]),
+        replace("move_may_turn_to", "&& (move_is_leaving(s) || !move_has_switched(execution)) &&", "&&")),
     "turn-to-destination": mutant(
         "a move is replaced by a move to the same region",
         [TURNED],
-        [(MOVE, "(region != execution->to || may_repeat) &&", "")]),
+        replace("move_may_turn_to", "(region != execution->to || may_repeat) &&", "")),
     "repeat-before-proof": mutant(
         "a move is begun again while its runbook may still promote the databases",
         [TURNED],
-        [(MOVE, "proof != NULL && proof->phase == STEP_INTENDED;", "proof != NULL;")],
+        replace("move_may_turn_to", "proof != NULL && proof->phase == STEP_INTENDED;", "proof != NULL;"),
         options=("--random-rule", "--with", "before-switch,databases")),
     "turn-after-force": mutant(
         "a move that forces a config is ended or undone",
         [TURNED, ENDED],
-        [(MOVE, "execution_find_step(execution, STEP_FORCE) == NULL));", "true));")],
+        replace("move_may_be_replaced", "execution_find_step(execution, STEP_FORCE) == NULL));", "true));"),
         options=("--random-rule", "--set", "--with", "steer-config")),
     "ordered-failover-given-up": mutant(
         "a person's failover is ended or undone",
         [TURNED, ENDED],
-        [(MOVE, ": execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;", ": !service->half_moved;")]),
+        replace("move_may_be_replaced", ": execution->kind == EXECUTION_SWITCHOVER && !service->half_moved;",
+                ": !service->half_moved;")),
     "mending-given-up": mutant(
         "a person's switchover of a half-moved service is undone",
         [TURNED, ENDED],
-        [(MOVE, "EXECUTION_SWITCHOVER && !service->half_moved;", "EXECUTION_SWITCHOVER;")]),
+        replace("move_may_be_replaced", "EXECUTION_SWITCHOVER && !service->half_moved;", "EXECUTION_SWITCHOVER;")),
     "skip-ignored": mutant(
         "a move is ended or undone although a person has skipped `target_healthy`",
         [TURNED, ENDED],
-        [(CORE + "move_progress.c", "(execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;", "true;")]),
+        replace("move_follows_standings", "(execution->skipped_gates & GATE_BIT(GATE_TARGET_HEALTHY)) == 0;", "true;")),
     "ended-after-promotion": mutant(
         "a move that may have promoted something is ended, and not undone",
         [ENDED],
-        [(MOVE, " && !move_would_leave_parts(service);", ";")]),
+        replace("move_turn_only_ends", "&& !move_would_leave_parts(service);", ";")),
 }
 
 PERMISSION = {
@@ -101,7 +99,7 @@ PERMISSION = {
     "turn-ignores-lag": mutant(
         "an undo or a redirection doesn't pass the gates of the replica set",
         ["no promotion beyond the lag limit (6)"],
-        [(TURN, " || !leaders_gates_pass(state, c)) {", ") {")],
+        replace("check_turn", "|| !leaders_gates_pass(state, c))", ")"),
         options=RANDOM_SET),
 }
 
@@ -109,36 +107,35 @@ BOUNDS_AND_RECORDS = {
     "decision-ignores-bounds": mutant(
         "apply leaves `cooldown` and `max_moves` to the leader",
         PACE,
-        [(DECIDE, "if (!is_within_bounds(state, c->service) && !bounds_exempt_move(state, c->service)) {",
-          "if (false) {")],
+        condition("check_automatic_gates", "bounds_exempt_move", "false"),
         options=RANDOM_QUICK),
     "exempt-twice": mutant(
         "two moves in a row are exempt from `cooldown` and `max_moves`",
         PACE,
-        [(BOUNDS, " && !s->was_exempt &&", " &&")],
+        replace("bounds_exempt_move", "&& !s->was_exempt &&", "&&"),
         options=RANDOM_QUICK),
     "people-counted": mutant(
         "`max_moves` counts people's moves",
         PACE,
-        [(CORE + "apply/bounds.c",
-          "if (execution->automatic && !execution->is_counted) {", "if (!execution->is_counted) {")],
+        replace("bounds_note_arrival", "if (execution->automatic && !execution->is_counted)",
+                "if (!execution->is_counted)"),
         options=RANDOM_QUICK),
     "fruitless-turn": mutant(
         "a move is redirected after two fruitless cut-overs", [FRUITLESS], turn_ignores("GATE_FLAPPING")),
     "fruitless-decision": mutant(
         "apply leaves the bound on fruitless cut-overs to the leader",
         [FRUITLESS],
-        [(DECIDE, "if (state->time_ms < bounds_fruitless_end_ms(state, c->service)) {", "if (false) {")]),
+        condition("check_automatic_gates", "bounds_fruitless_end_ms", "false")),
     "down-gets-records": mutant(
         "the records go from a living region to one that is down",
         ["standings follow the votes (38)", "users are sent by the true health (38)"],
-        [(MOVE, "standing_of(state, service, left) != STANDING_DEAD;", "false;")],
+        replace("sends_users_to_down_region", "standing_of(state, service, left) != STANDING_DEAD;", "false;"),
         options=RANDOM_QUICK),
     "users-follow-switch": mutant(
         "the users count as moved at the switch, before any record has changed",
         ["Noctua knows where it has sent the users (38)"],
-        [(CORE + "move_progress.c",
-          "bool has = execution_find_step(execution, STEP_DNS) == NULL;", "bool has = true;")],
+        replace("move_has_redirected", "bool has = execution_find_step(execution, STEP_DNS) == NULL;",
+                "bool has = true;"),
         options=RANDOM_QUICK),
 }
 

@@ -1,39 +1,15 @@
 """The clauses of the rule for moves, each taken out in turn. The score must notice that users miss it."""
 
-import re
-from pathlib import Path
-
-from mutant import CORE, SERVES_LESS, Mutant
+from edits import assigns, condition, defines, drop_call, in_row, replace, returns, without
+from mutant import SERVES_LESS, Mutant
 
 FAULTS = ["worse-than-nothing", "stranded", "sent-to-worse", "needless-pause", "repeated-pauses", "long-pause",
           "restless", "two-stores", "needless-loss", "hidden-loss", SERVES_LESS]
-ROWS = (Path(__file__).resolve().parents[3] / CORE / "rule/rows.def").read_text()
 
 
 def clause(what, edits, features=None, options=()):
     """`what` says how the rule behaves without the clause."""
     return Mutant(what, FAULTS, edits, options=("--nights", *options, *(("--with", features) if features else ())))
-
-
-def edit(file, old, new):
-    return [(f"{CORE}rule/{file}", old, new)]
-
-
-def in_situation(old, new):
-    return [(f"{CORE}verdict/situation.c", old, new)]
-
-
-def in_row(name, old, new):
-    """Replaces the first match of the pattern `old` in a row of rows.def, between the row's name and its sentence."""
-    row = re.search(rf'^([A-Z]+\((?:\d+, )?{name}, )([^"]*)', ROWS, re.M)
-    if row is None:
-        return edit("rows.def", f"row {name}", "")  # which makes the mutant stale
-    return edit("rows.def", row[0], row[1] + re.sub(old, new, row[2], count=1))
-
-
-def without(*names):
-    """Empties the column `serving` of these rows of rows.def, so that they never apply."""
-    return [change for name in names for change in in_row(name, "[^,]+", "0")]
 
 
 def promoting_in(*names):
@@ -70,11 +46,11 @@ RULE_MUTANTS = {
     # 2. Candidates are ranked.
     "starting-region-deprived": clause(
         "a region whose late copies are just starting loses its parts to one that is down",
-        edit("notes.c", "may_start = notes->trial_ms != 0 &&", "may_start = false &&"),
+        assigns("find_certain_ms", "may_start", "false"),
     ),
     "switchover-keeps-one-candidate": clause(
         "users stay in a dead region although a third region could get them from a switchover",
-        edit("candidates.c", "j->serving != ANSWERS && move->has_left_dead_region", "false"),
+        replace("is_candidate", "j->serving != ANSWERS && move->has_left_dead_region", "false"),
     ),
     "gates-ignored": clause(
         "a destination stays a candidate when a gate closes",
@@ -84,20 +60,20 @@ RULE_MUTANTS = {
     ),
     "unsteady-candidate": clause(
         "a region that has only just returned is a candidate",
-        edit("regions.c", "standing_is_settled(region->standing)", "standing_is_alive(region->standing)"),
+        replace("is_steady", "standing_is_settled(region->standing)", "standing_is_alive(region->standing)"),
     ),
     "starting-for-ever": clause(
         "a cold standby that doesn't start stays a candidate",
-        edit("regions.c", "is_cold && !is_overdue(j, r);", "is_cold;"),
+        replace("is_starting", "is_cold && !is_overdue(j, r);", "is_cold;"),
         features="third-region,runbooks",
     ),
     "dead-standby-blamed": clause(
         "a standby that was dead while its copies were due isn't raised again",
-        edit("notes.c", "is_back = notes->was_dead &&", "is_back = false &&"),
+        assigns("is_copies_deadline_void", "is_back", "false"),
     ),
     "dead-platform-blamed": clause(
         "a cold standby whose platform was down while its copies were due isn't raised again",
-        edit("notes.c", " || region->is_platform_down", ""),
+        replace("may_miss_requests", "|| region->is_platform_down", ""),
     ),
     "rank-ignores-dns": clause(
         "a region to which users can't be sent ranks like any other",
@@ -109,7 +85,7 @@ RULE_MUTANTS = {
     ),
     "stays-read-only": clause(
         "a move waits for ever for a destination whose database stays read-only",
-        in_situation("return stays_read_only(r) ?", "return stays_read_only(r) && false ?"),
+        replace("find_watched_lack", "return stays_read_only(r) ?", "return stays_read_only(r) && false ?"),
         features="databases",
     ),
     "rank-ignores-copies": clause(
@@ -142,7 +118,7 @@ RULE_MUTANTS = {
     ),
     "rates-wobble": clause(
         "a cut-over is given up as soon as the destination's rate of errors is a little higher",
-        edit("candidates.c", "has_begun ? 1 :", "has_begun ? ERRORS_BETTER_FACTOR :"),
+        replace("is_clearly_better", "has_begun ? 1 :", "has_begun ? ERRORS_BETTER_FACTOR :"),
     ),
     "leaves-after-failure": clause(
         "a region that answers is left although the cut-over has failed",
@@ -154,15 +130,15 @@ RULE_MUTANTS = {
     ),
     "fall-back-unknown": clause(
         "a move is redirected from home, although the dead latch has sent the users there",
-        in_situation("falls_back && standing_of(", "false && standing_of("),
+        assigns("read_dns_steps", "have_fallen_back", "false"),
     ),
     "dying-cold-standby-tried-for-ever": clause(
         "a cold standby that answers for a moment stays the last resort after two fruitless cut-overs",
-        edit("regions.c", " || is->was_fruitless", ""),
+        replace("is_last_resort", "|| is->was_fruitless", ""),
     ),
     "failure-forgotten": clause(
         "a cut-over that has failed is tried again at once",
-        edit("candidates.c", "fails_now || j->notes->regions[r].failed_ms != 0", "fails_now"),
+        replace("has_failed", "fails_now || j->notes->regions[r].failed_ms != 0", "fails_now"),
     ),
     "waits-for-overdue-copies": clause(
         "a move waits for copies that don't come, instead of trying another region",
@@ -170,7 +146,7 @@ RULE_MUTANTS = {
     ),
     "unasked-copies-overdue": clause(
         "a region is ruled out for lacking copies that no move has asked for",
-        edit("notes.c", "is_unasked = region->was_not_raised &&", "is_unasked = false &&"),
+        assigns("is_copies_deadline_void", "is_unasked", "false"),
     ),
     "distant-primary-is-death": clause(
         "a region that serves with a distant primary is left for too few copies",
@@ -207,12 +183,12 @@ RULE_MUTANTS = {
     ),
     "few-probes-dip": clause(
         "users are paused as soon as a cold standby's first error rates dip below the usual limit",
-        edit("allowance.c", "? NEWLY_BETTER_FACTOR :", "? ERRORS_BETTER_FACTOR :"),
+        replace("may_be_as_sick", "? NEWLY_BETTER_FACTOR :", "? ERRORS_BETTER_FACTOR :"),
         features="databases",
     ),
     "few-probes-overdue": clause(
         "users are paused for a cold standby with as many errors as soon as `ready_within` is over",
-        edit("allowance.c", "NEWLY_BETTER_FACTOR : ERRORS_BETTER_FACTOR;", "NEWLY_BETTER_FACTOR : 0;"),
+        replace("may_be_as_sick", "NEWLY_BETTER_FACTOR : ERRORS_BETTER_FACTOR;", "NEWLY_BETTER_FACTOR : 0;"),
     ),
     "leaves-without-majority": clause(
         "a region that answers loses its lease to a move whose majority write hangs",
@@ -238,17 +214,17 @@ RULE_MUTANTS = {
     ),
     "last-resort-again": clause(
         "users are sent from one region that has never answered to the next",
-        edit("regions.c", "if (j->notes->trial_ms != 0) {", "if (false) {"),
+        condition("is_last_resort", "trial_ms", "false"),
         features="cold,third-region",
     ),
     "primary-can-always-return": clause(
         "a region to which the primary can't return still counts as answering",
-        edit("notes.c", "if (is->cannot_return || (was_lost", "if ((was_lost"),
+        replace("find_lost", "if (is->cannot_return || (was_lost", "if ((was_lost"),
         features="steer-config,lease,errors",
     ),
     "url-ignored": clause(
         "a region whose check is wrong loses its parts, although its public URL works",
-        edit("notes.c", "if (is->url_works && !(was_lost", "if (false && !(was_lost"),
+        condition("find_lost", "url_works", "false"),
         features="public-url,lease,capacity",
     ),
     "wrong-check-trusted": clause(
@@ -258,17 +234,17 @@ RULE_MUTANTS = {
     ),
     "loss-of-the-decision": clause(
         "the history shows the loss that the decision expected, although the old primary took writes for longer",
-        edit("notes.c", "ret->loss_ms = find_loss_ms(is, ret);", "(void)find_loss_ms(is, ret);"),
+        replace("notes_update", "ret->loss_ms = find_loss_ms(is, ret);", "(void)find_loss_ms(is, ret);"),
         features="databases",
     ),
     # 4. Without a reason or a destination, the answer is the users' region.
     "undo-to-silent-region": clause(
         "parts are brought back to a region whose nodes are silent",
-        edit("turn.c", "is->regions[is->users].is_silent || ", ""),
+        replace("is_undo_impossible", "is->regions[is->users].is_silent ||", ""),
     ),
     "undo-to-deserted-region": clause(
         "parts are brought back to a dead region whose users the latch has sent home",
-        edit("turn.c", " || is->is_deserted", ""),
+        replace("is_undo_impossible", "|| is->is_deserted", ""),
     ),
     # 5. A different answer replaces the open move.
     "no-patience": clause(
@@ -287,7 +263,7 @@ RULE_MUTANTS = {
     ),
     "undo-despite-sent-change": clause(
         "a move is undone although its change of DNS may have taken effect",
-        edit("turn.c", "choice->reason == REASON_NO_DNS &&", "false &&"),
+        condition("find_turn_ms", "REASON_NO_DNS", "false"),
     ),
     "promotion-never-repeated": clause(
         "a runbook that has left a watched database read-only never runs again",
@@ -296,7 +272,7 @@ RULE_MUTANTS = {
     ),
     "promotion-repeated-for-ever": clause(
         "a failover whose runbook is broken is undone and begun again without end",
-        in_situation("#define PROMOTION_TRIES 3", "#define PROMOTION_TRIES 300"),
+        defines("PROMOTION_TRIES", "300"),
         features="databases",
     ),
     "asks-in-vain": clause(
@@ -311,34 +287,36 @@ RULE_MUTANTS = {
     # 6. Noctua's own effects are no evidence.
     "restart-counts": clause(
         "a restart by the runbook counts as an outage of the destination",
-        edit("notes.c", "is_destination(is, r) && is->move.is_runbook_active", "false"),
+        condition("is_restarted", "is_runbook_active", "false")
+        + condition("may_be_stopped", "is_runbook_active", "false"),
     ),
     "slow-promotion-counts": clause(
         "a destination counts as dead while its database is being promoted",
-        edit("notes.c", "is->regions[r].is_changing", "false"),
+        replace("may_be_stopped", "is->regions[r].is_changing", "false"),
         features="slow-promotion",
     ),
     "deprivation-counts": clause(
         "an outage that the cut-over causes counts against the users' region",
-        edit("notes.c", "return r == is->users && is->is_deprived;", "return false;"),
+        returns("is_deprived", "false"),
         features="third-region,runbooks",
     ),
     "recovery-not-excused": clause(
         "a region that has recovered counts as dead again when the runbook stops it",
-        edit("notes.c", "answers = !is_voted_down(is, r)", "answers = standing_is_settled(is->regions[r].standing)"),
+        replace("may_be_stopped", "answers = !is_voted_down(is, r)",
+                "answers = standing_is_settled(is->regions[r].standing)"),
         features="third-region,runbooks",
     ),
     "undo-outlasts-excuse": clause(
         "an undo is interrupted while its runbook starts the application",
-        edit("notes.c", "is_deprived(is, r) && is_restarted(is, r) && excused_ms > is->now_ms", "false"),
+        replace("may_be_stopped", "is_deprived(is, r) && is_restarted(is, r) && excused_ms > is->now_ms", "false"),
     ),
     "ended-check-recovers": clause(
         "a region counts as recovered because `switch` has ended its failing check",
-        edit("notes.c", "was_lost && is_recovery_unproven(is)", "false"),
+        replace("find_lost", "was_lost && is_recovery_unproven(is)", "false"),
     ),
     "silence-excused": clause(
         "a region whose nodes are silent is excused too",
-        edit("notes.c", "if (is->regions[r].is_silent || lacks_members) {", "if (false) {"),
+        condition("find_excuse_ms", "lacks_members", "false"),
     ),
     "switches-to-restarting-region": clause(
         "users are sent to a destination that hasn't come back after the runbook",
@@ -357,17 +335,17 @@ RULE_MUTANTS = {
     # 7. Two bounds prevent loops.
     "no-trial": clause(
         "`cooldown` holds users in a region that has never answered them",
-        edit("notes.c", "ret->trial_ms = find_trial_ms(is);", ""),
+        assigns("notes_update", "ret->trial_ms", None),
         features="third-region,runbooks",
     ),
     "no-backoff": clause(
         "after two fruitless cut-overs, a region that keeps coming back is left again and again",
-        edit("notes.c", "notes->retry_ms = at_most(is, retry_ms, wait_ms);", ""),
+        replace("note_backoff", "at_most(is, retry_ms, wait_ms)", "0"),
         features="runbooks",
     ),
     "retry-at-once": clause(
         "after two fruitless cut-overs, a region that is up for just `confirm` is tried again and again",
-        edit("notes.c", "note_doubt(is, r, &ret->regions[r]);", ""),
+        drop_call("notes_update", "note_doubt"),
     ),
     "fruitless-without-dns": clause(
         "a region that keeps coming back is left again and again, although users can't follow",
