@@ -5,6 +5,7 @@
 #include <time.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/backups.h"
 #include "explain/concerns.h"
@@ -67,10 +68,7 @@ TEST(test_late_is_older_than_every_and_grace_at_the_listing, SHOWN) {
     group.now_ms += MINUTE;
     assert_string_equal(page(ALARM_BACKUP_LATE), "");
     list(91 * MINUTE, 100 * MIB);
-    assert_string_equal(page(ALARM_BACKUP_LATE),
-                        "backup db: the newest is 91m old and has 100.0 MiB (s3://safe/db/9.gz); "
-                        "one is due every 1h. If the next one is still uploading, make `grace` "
-                        "longer than an upload");
+    assert_text_equal(page(ALARM_BACKUP_LATE), golden(1));
     list(151 * MINUTE, 100 * MIB); /* two are missing */
     assert_true(text_ends_with(page(ALARM_BACKUP_LATE), "; one is due every 1h"));
     listed.count = 0;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/ready.h"
 #include "shown.h"
@@ -53,11 +54,9 @@ TEST(regions_with_the_same_doubt_share_a_row, SHOWN) {
     set_doubt(0, sound);
     assert_string_equal(warnings(), "");
     set_doubt(0, redirect);
-    assert_string_equal(warnings(),
-                        "check api of us-east-1, us-west-2 passes on a redirect (status 301);");
+    assert_text_equal(warnings(), golden(1));
     doubts[0][EAST] = (struct check_doubt){DOUBT_PAGE, 200};
-    assert_string_equal(warnings(), "check api of us-east-1 passes on an HTML page (status 200);"
-                                    "check api of us-west-2 passes on a redirect (status 301);");
+    assert_text_equal(warnings(), golden(2));
 }
 
 TEST(every_doubt_has_words, SHOWN) {
@@ -72,8 +71,7 @@ TEST(only_a_sound_critical_check_makes_up_for_another, SHOWN) {
     set_doubt(0, redirect);
     assert_string_equal(warnings(), "");
     doubts[1][WEST] = redirect;
-    assert_string_equal(warnings(), "check api of us-west-2 passes on a redirect (status 301);"
-                                    "check other of us-west-2 passes on a redirect (status 301);");
+    assert_text_equal(warnings(), golden(1));
     doubts[1][WEST] = (struct check_doubt){DOUBT_NOT_PASSING, 0};
     assert_string_equal(warnings(), "");
     other->standby = STANDBY_SKIP;
@@ -102,8 +100,7 @@ TEST(an_unhealthy_body_is_told_while_all_checks_pass, SHOWN) {
     (void)add_check();
     set_doubt(0, sound);
     doubts[0][EAST].kind = DOUBT_UNHEALTHY;
-    assert_string_equal(
-        warnings(), "check api of us-east-1 passes on a body that says unhealthy (status 200);");
+    assert_text_equal(warnings(), golden(1));
     doubts[1][EAST].kind = DOUBT_NOT_PASSING;
     assert_string_equal(warnings(), "");
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/concerns.h"
 #include "explain/copies.h"
@@ -28,7 +29,7 @@ static void expect_concerns(const char *const expected[][4], size_t count) {
 
 #define EXPECT_CONCERNS(...)                                                                       \
     do {                                                                                           \
-        static const char *const expected[][4] = {__VA_ARGS__};                                    \
+        const char *const expected[][4] = {__VA_ARGS__};                                           \
         expect_concerns(expected, ARRAY_LENGTH(expected));                                         \
     } while (0)
 
@@ -51,11 +52,7 @@ TEST(test_no_quorum, SHOWN) {
     facts.links[2].up = false;
     facts.quorum_contact_ms = facts.now_ms - 192000;
     keep(document_status(&facts));
-    EXPECT_CONCERNS({"NO QUORUM", "",
-                     "for 3m12s: n1 sees 1 of 3 nodes. Nothing moves by itself, and the endpoints "
-                     "keep their last answers. Start the silent nodes: n2, n3. If users can't "
-                     "wait, print a script that moves a service",
-                     "noctuactl plan nocturnal --shell"});
+    EXPECT_CONCERNS({"NO QUORUM", "", golden(1), "noctuactl plan nocturnal --shell"});
     expect_text("automation", "off");
     expect_text("services.0.state", "unknown");
     expect_text("services.0.if_active_died", "nothing: no quorum");
@@ -74,9 +71,7 @@ TEST(test_a_node_whose_link_is_refused_need_not_be_started, SHOWN) {
     facts.refused_links = 1 << 1;
     facts.quorum_contact_ms = facts.now_ms - 192000;
     keep(document_status(&facts));
-    expect_text("summary", "n1 has no quorum, so nothing can move. The link to n2 is refused, and "
-                           "`noctuactl nodes` says why. Start the silent nodes: n3. If users can't "
-                           "wait: noctuactl plan nocturnal --shell");
+    expect_text("summary", golden(1));
 }
 
 TEST(test_approval, SHOWN) {
@@ -84,8 +79,7 @@ TEST(test_approval, SHOWN) {
     let_east_die(35000);
     for (uint32_t node = 1; node < 3; node++) { /* a follower sees it, too */
         show_status(node);
-        EXPECT_CONCERNS({"WAITS FOR APPROVAL", "nocturnal",
-                         "us-east-1 is down; the service moves to us-west-2 when you approve",
+        EXPECT_CONCERNS({"WAITS FOR APPROVAL", "nocturnal", golden(1),
                          "noctuactl approve nocturnal --to us-west-2"});
         expect_text("services.0.if_active_died", "waits for approval");
     }
@@ -143,8 +137,7 @@ TEST(test_overrides, SHOWN) {
     }
     show_status(LEADER_PLACE);
     expect_null("concerns.1.service");
-    expect_text("concerns.1.text",
-                "all services: by alice until 22:14:23 UTC (in 60s), \"bad deploy\"");
+    expect_text("concerns.1.text", golden(1));
     expect_text("concerns.1.command", "noctuactl unveto --all");
     expect_text("concerns.2.command", "noctuactl resume --all");
 }
@@ -187,9 +180,7 @@ TEST(test_a_record_that_only_a_person_can_correct, SHOWN) {
     struct facts facts;
     refuse_dns(STEP_CAUSE_OTHER, "record a.com A is no alias", &facts);
     keep(document_status(&facts));
-    expect_text("concerns.0.text",
-                "epoch 2 is between two regions: step dns is refused: record a.com A is no alias. "
-                "Correct that first, in Route 53 or in the spec, then go on");
+    expect_text("concerns.0.text", golden(1));
     expect_text("concerns.0.command", "noctuactl repair nocturnal");
     find_foreign_change(&facts, TARGET_REMEDY_EDIT);
     keep(document_status(&facts));
@@ -279,9 +270,7 @@ TEST(test_sentences_come_with_their_parts, SHOWN) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     show_status(LEADER_PLACE);
     expect_null("services.0.next.action");
-    expect_text("summary_parts.statement",
-                "Users are served. nocturnal is moving from us-east-1 to us-west-2, and "
-                "serves all users there in about 62s.");
+    expect_text("summary_parts.statement", golden(1));
     expect_text("summary_parts.purpose", "To stop it");
     expect_text("concerns.0.sentence_parts.command", "noctuactl cancel nocturnal --reason \"...\"");
     explain();
@@ -365,11 +354,7 @@ TEST(test_a_step_that_waits, SHOWN) {
     EXPECT_CONCERNS(MOVING);
     facts.waiting[0].for_ms = 30000;
     keep(document_status(&facts));
-    EXPECT_CONCERNS({"STEP WAITS", "nocturnal",
-                     "epoch 2: step dns waits: AccessDenied. The step goes on once that is fixed. "
-                     "Users are in us-east-1, which is up",
-                     "noctuactl status nocturnal"},
-                    MOVING);
+    EXPECT_CONCERNS({"STEP WAITS", "nocturnal", golden(1), "noctuactl status nocturnal"}, MOVING);
     assert_int_equal(group_override(&group, OVERRIDE_PAUSE, "", 0), CORE_OK);
     scene_facts(&group, LEADER_PLACE, &facts);
     facts.waiting[0] = (struct waiting_facts){.step = 1, .for_ms = 30000};
@@ -426,21 +411,15 @@ TEST(test_a_standby_that_is_raised_early, SHOWN) {
     scene_facts(&group, LEADER_PLACE, &facts);
     keep(document_status(with_copies(&facts, copies)));
     expect_text("level", "know");
-    expect_text("summary",
-                "nocturnal's standby us-west-2 is still raised for a failover that didn't come. To "
-                "lower it: noctuactl capacity nocturnal --standby --to us-west-2");
+    expect_text("summary", golden(1));
     copies.asked = 2;
     keep(document_status(with_copies(&facts, copies)));
-    expect_text("concerns.0.text", "us-west-2 was to be raised for a failover that didn't come, "
-                                   "but was last read at its `standby` count");
-    expect_text("summary", "nocturnal's standby us-west-2 was to be raised for a failover that "
-                           "didn't come, but was last read at its `standby` count. To clear this "
-                           "note: noctuactl capacity nocturnal --standby --to us-west-2");
+    expect_text("concerns.0.text", golden(2));
+    expect_text("summary", golden(3));
     copies.asked = 12;
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
     keep(document_status(with_copies(&facts, copies)));
-    expect_text("concerns.1.text", "us-west-2 is still raised for a failover that didn't come, and "
-                                   "can't be lowered while the gate vetoed fails");
+    expect_text("concerns.1.text", golden(4));
     /* The veto prevents an early raise in the next suspicion. */
     let_east_die(2000);
     explain();
@@ -450,7 +429,7 @@ TEST(test_a_standby_that_is_raised_early, SHOWN) {
 TEST(test_a_cold_standby_that_starts_early_is_still_offered, SHOWN) {
     let_cold_west_start();
     explain();
-    expect_text("sent", "us-west-2 was scaled up ahead of a failover; nothing else was sent.");
+    expect_text("sent", golden(1));
     expect_text("choices.2", "noctuactl failover nocturnal --to us-west-2 --reason \"...\"");
 }
 
@@ -580,24 +559,21 @@ TEST(test_without_a_quorum_no_command_is_offered_that_needs_one, SHOWN) {
     assert_int_equal(json_array_size(at("runs.0.choices")), 0);
     group.state->halted = true;
     keep(document_status(&facts));
-    expect_text("concerns.1.text", "nodes' states have differed: see noctuactl history. "
-                                   "First start the silent nodes");
+    expect_text("concerns.1.text", golden(1));
     expect_text("concerns.1.command", "noctuactl nodes");
 }
 
 TEST(test_a_halt_says_that_no_majority_agrees, SHOWN) {
     group.state->halted = group.input.states_differ = true;
     show_status(LEADER_PLACE);
-    expect_text("concerns.0.text", "nodes hold different states, and no majority agrees. "
-                                   "Start the silent nodes; when they agree");
+    expect_text("concerns.0.text", golden(1));
 }
 
 TEST(test_a_damaged_state_is_told_for_five_minutes, SHOWN) {
     group.state->events[group.state->event_count++ % EVENT_MAX] =
         (struct event){.kind = EVENT_DAMAGED, .subject = "n2", .wall_ms = group.wall_ms};
     show_status(0);
-    EXPECT_CONCERNS({"STATE DAMAGED", "",
-                     "on n2; the leader has replaced it. Check the disk and memory there", ""});
+    EXPECT_CONCERNS({"STATE DAMAGED", "", golden(1), ""});
     expect_text("concerns.0.alarm", "state_damaged");
     group.wall_ms += 300000;
     show_status(0);
@@ -608,8 +584,7 @@ TEST(test_a_damaged_state_is_told_for_five_minutes, SHOWN) {
 TEST(test_a_certificate_in_its_last_week, SHOWN) {
     group.reports[0]->certificate_days = 6;
     show_status(LEADER_PLACE);
-    EXPECT_CONCERNS(
-        {"CERTIFICATE", "", "of n1: 6 days left: renew its certificate or revocation list", ""});
+    EXPECT_CONCERNS({"CERTIFICATE", "", golden(1), ""});
     expect_null("concerns.0.alarm");
     show_status(0);
     expect_text("concerns.0.alarm", "certificate");

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "core/message.h"
 #include "core/move.h"
@@ -69,11 +70,7 @@ TEST(test_a_failover_that_waits_for_copies_pages, SHOWN) {
     assert_int_not_equal(course_progress(group.state, 0), 0);
     stalled_ms = COURSE_STALLED_MS;
     expect_alarms(HELP);
-    expect_course(
-        "copies",
-        "The move waits: us-west-2 has too few copies ready. Users are in "
-        "us-east-1, which is down; no region has the lease. The move goes on "
-        "when us-west-2 is ready. The wait (ready_within) ends at 22:16:54 UTC (in 3 minutes).");
+    expect_course("copies", golden(1));
 }
 
 TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
@@ -98,11 +95,7 @@ TEST(test_a_move_that_only_prepares_pages_nobody, SHOWN) {
     begin_step(STEP_CAPACITY);
     assert_int_equal(course_progress(group.state, 0), 0);
     expect_alarms(0);
-    expect_course(
-        "copies",
-        "The move waits: us-west-2 has too few copies ready. Users are in "
-        "us-east-1, which has errors and has the lease. The cut-over begins "
-        "when us-west-2 is ready. The wait (ready_within) ends at 22:16:54 UTC (in 3 minutes).");
+    expect_course("copies", golden(1));
     pass(east_down, 5);
     assert_int_not_equal(course_progress(group.state, 0), 0);
 }
@@ -155,13 +148,9 @@ TEST(test_an_ending_without_a_cause, SHOWN) {
     struct move move = {.kind = EXECUTION_SWITCHOVER, .epoch = 2, .to = "us-west-2"};
     char ended[CONCERN_TEXT_SIZE] = "", undone[CONCERN_TEXT_SIZE] = "";
     ending_say(&(struct ending){ENDING_ENDED, &move, ""}, ended);
-    assert_string_equal(
-        ended,
-        "us-west-2 could not take the users, so Noctua ended the switchover; nothing was promoted");
+    assert_text_equal(ended, golden(1));
     ending_say(&(struct ending){ENDING_UNDONE, &move, "us-east-1"}, undone);
-    assert_string_equal(
-        undone,
-        "us-west-2 was down, so Noctua began epoch 3 to undo the switchover, back to us-east-1");
+    assert_text_equal(undone, golden(2));
 }
 
 /* The leader's clock was an hour ahead when the move began. */
@@ -190,10 +179,7 @@ TEST(test_a_destination_may_fail_during_the_runbook, SHOWN) {
     pass(west_down, 5);
     expect_alarms(0);
     finish_runbook();
-    expect_course(
-        "step", "The move waits: us-west-2 doesn't pass its checks yet, since before_switch began. "
-                "Users are in us-east-1, which is up; no region has the lease; before_switch may "
-                "have made us-west-2 writable. The move goes on when that changes.");
+    expect_course("step", golden(1));
     pass(west_down, 32); /* it has `confirm` to come back */
     expect_alarms(HELP);
 }
@@ -203,14 +189,9 @@ TEST(test_a_destination_that_has_returned, SHOWN) {
     begin_failover(east_down);
     carry_on_until(STEP_SWITCH);
     pass(both_down, 3);
-    expect_course(
-        "down",
-        "The move waits: us-west-2 is down. Users are in us-east-1, which is down; no region has "
-        "the lease. Unless that changes, Noctua ends the move at 22:14:25 UTC (in 28s).");
+    expect_course("down", golden(1));
     pass(east_down, 3);
-    expect_course("returned", "The move waits: us-west-2 was down a moment ago. Users are in "
-                              "us-east-1, which is down; no region has the lease. Unless that "
-                              "changes, Noctua ends the move at 22:15:55 UTC (in 115s).");
+    expect_course("returned", golden(2));
     expect_alarms(HELP);
 }
 
@@ -258,8 +239,7 @@ TEST(test_an_undo_waits_for_a_gate_and_for_approval, SHOWN) {
                   "us-west-2 writable. Noctua undoes the move, back to us-east-1, when you "
                   "approve. To approve: noctuactl approve nocturnal --to us-east-1");
     explain();
-    expect_text("choices.0",
-                "let Noctua undo the move: noctuactl approve nocturnal --to us-east-1");
+    expect_text("choices.0", golden(1));
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
     expect_alarms(HELP | ALARM_BIT(ALARM_BLOCKED));
     expect_status(
@@ -279,9 +259,7 @@ TEST(test_a_redirection, SHOWN) {
     begin_failover(seen);
     carry_on_until(STEP_SWITCH);
     pass(only_north, 5);
-    expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is "
-                          "down; no region has the lease. Unless that changes, Noctua redirects "
-                          "the move to ca-central-1 at 22:14:25 UTC (in 26s).");
+    expect_course("down", golden(1));
     pass(only_north, 30);
     group_carry_out(&group);
     expect_alarms(TURNED);
@@ -320,9 +298,7 @@ TEST(test_errors_say_why_a_cold_standby_is_not_tried_again, SHOWN) {
     group.errors[EAST] = ERRORS_TOO_MANY;
     pass(east_alone, 5);
     show(document_status, LEADER_PLACE);
-    expect_text("concerns.0.text",
-                "us-east-1 fails many of its probes, and moving won't help: us-west-2 failed to "
-                "start, so errors don't raise it again before 22:43:23 UTC (in 30 minutes)");
+    expect_text("concerns.0.text", golden(1));
 }
 
 TEST(test_records_wait_for_a_destination_that_is_down, SHOWN) {
@@ -330,9 +306,7 @@ TEST(test_records_wait_for_a_destination_that_is_down, SHOWN) {
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     carry_on_until(STEP_DNS);
     pass(west_down, 8);
-    expect_course("down", "The move waits: us-west-2 is down. Users are in us-east-1, which is up; "
-                          "us-west-2 has the lease. The records follow when us-west-2 is up. "
-                          "Noctua never gives up a person's failover.");
+    expect_course("down", golden(1));
     show(document_status, LEADER_PLACE);
     expect_text("concerns.1.word", "RECORDS WAIT");
 }
@@ -343,10 +317,7 @@ TEST(test_a_failover_of_a_person_waits, SHOWN) {
     carry_on_until(STEP_SWITCH);
     pass(west_down, 60);
     expect_alarms(HELP);
-    expect_course(
-        "down",
-        "The move waits: us-west-2 is down. Users are in us-east-1, which is up; no region has the "
-        "lease. The move goes on when us-west-2 is up. Noctua never gives up a person's failover.");
+    expect_course("down", golden(1));
 }
 
 static void expect_course_part(uint32_t node, const char *part) {

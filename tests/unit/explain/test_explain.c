@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/words.h"
 #include "shown.h"
@@ -86,7 +87,7 @@ TEST(test_explain_false_alarm, SHOWN) {
     let_east_die(5000);
     (void)group_run(&group, EVERYBODY, all_up, 3, 1000, NULL);
     explain();
-    expect_text("headline", "NOT MOVED: the suspicion of us-east-1 ended: it was seen alive");
+    expect_text("headline", golden(1));
 }
 
 TEST(test_explain_lapsed, SHOWN) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/concerns.h"
 #include "explain/operation.h"
@@ -199,8 +200,7 @@ TEST(test_nobody_to_promote, SHOWN_WITH_SET) {
     assert_string_equal(choices_of_move(0), nobody);
     set.members[W1].votes = set.members[W2].votes = false;
     tell();
-    assert_string_equal(choices_of_move(0),
-                        "us-west-2 has no member to promote: none of its members can be elected");
+    assert_text_equal(choices_of_move(0), golden(1));
 }
 
 TEST(test_every_region_is_listed, SHOWN_WITH_SET) {
@@ -258,8 +258,7 @@ TEST(test_never_read, SHOWN_WITH_SET) {
     set.primary = NONE_INDEX;
     tell();
     assert_string_equal(choices(), "");
-    assert_string_equal(choices_of_move(0),
-                        "no node has read the replica set's config: noctuactl ready nocturnal");
+    assert_text_equal(choices_of_move(0), golden(1));
 }
 
 /* --- after a forced config of which nobody knows --- */
@@ -316,15 +315,10 @@ TEST(test_after_another_half_move, SHOWN_WITH_SET) {
     assert_non_null(strstr(choices(), DECLARE)); /* the members still don't answer */
     set = mongo_example();
     tell();
-    assert_string_equal(choices(),
-                        "continue: noctuactl failover nocturnal --to us-west-2 --reason \"...\"\n"
-                        "reverse: noctuactl failover nocturnal --to us-east-1 --reason \"...\"");
-    assert_string_equal(sentence(), "Half-moved by epoch 2: continue with --to us-west-2, or "
-                                    "reverse with --to us-east-1.");
+    assert_text_equal(choices(), golden(1));
+    assert_text_equal(sentence(), golden(2));
     group.state->spec.services[0].policy.lease_ms = 15000;
-    assert_string_equal(sentence(), "Half-moved by epoch 2: continue with --to us-west-2, or "
-                                    "reverse with --to us-east-1. No region has the lease until "
-                                    "then.");
+    assert_text_equal(sentence(), golden(3));
 }
 
 /* Which move left it so, that repair's two regions can't tell. */
@@ -338,9 +332,7 @@ TEST(test_after_a_repair_of_a_half_move, SHOWN_WITH_SET) {
     group_carry_out(&group);
     assert_true(group_service(&group)->half_moved);
     assert_string_equal(choices(), "noctuactl failover nocturnal --to us-east-1 --reason \"...\"");
-    assert_string_equal(
-        sentence(),
-        "Half-moved by an earlier epoch: continue with --to us-east-1, or with another region.");
+    assert_text_equal(sentence(), golden(1));
 }
 
 /* --- the plan --- */
@@ -367,9 +359,7 @@ TEST(test_an_old_side_is_not_adopted_unwarned, SHOWN_WITH_SET) {
                                                      .words = "the old side is up",
                                                      .of_old_side = true});
     keep(document_plan(&facts, &preview));
-    assert_string_equal(json_string_value(json_object_get(at("loss"), "text")),
-                        "writes acknowledged since the forced config of epoch 2: the side that has "
-                        "them doesn't answer, the old side does");
+    assert_text_equal(json_string_value(json_object_get(at("loss"), "text")), golden(1));
 }
 
 static enum mongo_concern concern;
@@ -428,14 +418,7 @@ TEST(test_what_makes_a_person_stop, SHOWN_WITH_SET) {
     behind(W1, 2);
     behind(W2, 3);
     tell();
-    assert_string_equal(forced_plan(LOST),
-                        "rs0 goes on without e1:27017, e2:27017, x1:27017: 2 voters are left.\n"
-                        "w1:27017 gets the new config once, and never again: if the result can't "
-                        "be seen, a person must look.\n"
-                        "us-east-1, eu-west-1 are declared dead by you: if any of them still takes "
-                        "writes, rs0 will have two primaries, and those writes are lost.\n"
-                        "They leave the set. When a member runs again, bring it back: noctuactl "
-                        "mongo readmit nocturnal HOST:PORT.");
+    assert_text_equal(forced_plan(LOST), golden(1));
     set.members[X1].region = EAST;
     tell();
     assert_non_null(strstr(forced_plan(LOST), "\nus-east-1 is declared dead by you: if it still "
@@ -456,8 +439,7 @@ TEST(test_the_loss_line, SHOWN_WITH_SET) {
     buffer_clear(&line);
     seen.primary = E1;
     document_loss_line(&seen, &verdict, &line);
-    assert_string_equal(line.data,
-                        "May be lost: no known write; and what e1:27017 still writes until then");
+    assert_text_equal(line.data, golden(1));
     buffer_finish(&line);
 }
 
@@ -482,18 +464,15 @@ TEST(test_one_line_for_a_page, SHOWN_WITH_SET) {
                         "rs0 of nocturnal has no majority (2 of 5); are the others dead? | " DECLARE
                         " --reason \"...\"");
     /* Half a command would be another one. */
-    assert_string_equal(page(128), "rs0 of nocturnal has no majority (2 of 5) | noctuactl explain "
-                                   "nocturnal");
+    assert_text_equal(page(128), golden(1));
     assert_int_equal(strlen(page(30)), 29);
     spec_of_set()->on_majority_lost = MONGO_LOST_NEVER;
-    assert_string_equal(page(256), "rs0 of nocturnal has no majority (2 of 5); the spec forbids a "
-                                   "forced reconfiguration | noctuactl explain nocturnal");
+    assert_text_equal(page(256), golden(2));
     spec_of_set()->on_majority_lost = MONGO_LOST_ASK;
     gone(W1);
     gone(W2);
     tell();
-    assert_string_equal(page(256), "rs0 of nocturnal has no majority (0 of 5) | noctuactl explain "
-                                   "nocturnal");
+    assert_text_equal(page(256), golden(3));
     spec_of_set()->used = false;
     assert_string_equal(page(256), "none");
 }
@@ -565,9 +544,7 @@ TEST(test_members_without_their_vote, SHOWN_WITH_SET) {
         if (text_equal(json_string_value(json_object_get(row, "what")), "mongo votes")) {
             warnings++;
             assert_string_equal(json_string_value(json_object_get(row, "result")), "warning");
-            assert_string_equal(json_string_value(json_object_get(row, "value")),
-                                "e2:27017 has no vote since a forced reconfiguration: noctuactl "
-                                "mongo readmit nocturnal e2:27017");
+            assert_text_equal(json_string_value(json_object_get(row, "value")), golden(1));
         }
     }
     assert_int_equal(warnings, 1);
@@ -607,9 +584,7 @@ TEST(test_an_old_side_of_a_newer_term, SHOWN_WITH_SET) {
     assert_int_equal(imposing(words, sizeof words), 0);
     service->left_out[0].known_term = 8;
     assert_int_equal(imposing(words, sizeof words), 1);
-    assert_string_equal(words,
-                        "y1:27017 knew of term 8, newer than the set's: its config would win. "
-                        "Start it only with an empty data directory");
+    assert_text_equal(words, golden(1));
     set.members[E1].version = 306;
     assert_int_equal(imposing(words, sizeof words), 0);
     set.members[E1].version = 404;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/ready.h"
 #include "shown.h"
@@ -100,7 +101,7 @@ TEST(test_at_rest, PROMISED) {
     expect_number("services.0.next.in_ms", 40000);
     set_mode(MODE_ADVISE);
     (void)spec_add_capacity(&group.state->spec, "app");
-    expect_promise("about 112s, plus the time for approval and for copies to start");
+    expect_promise(golden(1));
     expect_text("services.0.served.on_top.1", "copies");
 }
 
@@ -152,20 +153,13 @@ TEST(test_status_counts_the_ttl_down_after_a_move, PROMISED) {
 TEST(test_the_countdown, PROMISED) {
     let_east_die(12000);
     expect_promise("about 90s");
-    expect_text(
-        "summary_parts.statement",
-        "Users seem to get no service. us-east-1 is down. nocturnal moves to us-west-2 in 18s, "
-        "and serves all users in about 90s.");
+    expect_text("summary_parts.statement", golden(1));
     set_mode(MODE_ADVISE);
     expect_promise("about 90s, plus the time for approval");
-    expect_text("summary", "Users seem to get no service. us-east-1 is down. nocturnal asks, in "
-                           "18s, for approval to move to us-west-2.");
+    expect_text("summary", golden(2));
     (void)group_run(&group, WITHOUT_EAST, east_down, 60, 1000, NULL);
     expect_promise("about 72s, plus the time for approval");
-    expect_text(
-        "summary_parts.statement",
-        "Users seem to get no service. us-east-1 is down. nocturnal moves when you approve, "
-        "and then serves all users in about 72s.");
+    expect_text("summary_parts.statement", golden(3));
 }
 
 TEST(test_the_start_of_copies_is_known_from_earlier_moves, PROMISED) {
@@ -380,13 +374,10 @@ TEST(test_a_switchover_says_what_users_will_notice, PROMISED) {
     show_plan(EXECUTION_FAILOVER);
     expect_null("interruption");
     show_plan(EXECUTION_SWITCHOVER);
-    expect_text("interruption",
-                "None, as long as us-east-1 keeps serving the users who haven't moved yet.");
+    expect_text("interruption", golden(1));
     spec()->policy.lease_ms = group_service(&group)->longest_lease_ms = 20000;
     show_plan(EXECUTION_SWITCHOVER);
-    expect_text("interruption",
-                "Workers and writers that obey the lease stop for about 23s. DNS caches still send "
-                "users to us-east-1 for up to 70s more, where their writes may fail.");
+    expect_text("interruption", golden(2));
     uint32_t zone_count = spec()->zone_count;
     spec()->zone_count = 0;
     show_plan(EXECUTION_SWITCHOVER);
@@ -396,6 +387,5 @@ TEST(test_a_switchover_says_what_users_will_notice, PROMISED) {
     spec()->zone_count = zone_count;
     let_east_die(0);
     show_plan(EXECUTION_SWITCHOVER);
-    expect_text("interruption",
-                "us-east-1 looks down, so users have no service until they reach us-west-2.");
+    expect_text("interruption", golden(3));
 }

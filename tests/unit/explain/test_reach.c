@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "explain/ready.h"
 #include "handover/heir.h"
 #include "explain/reach.h"
@@ -92,8 +93,8 @@ static void expect_doubts(const char *expected) {
                            result, what, json_string_value(json_object_get(row, "value")));
         }
     }
-    assert_string_equal(lines, expected);
-    assert_int_equal(ready, strstr(expected, "FAIL") == NULL);
+    assert_text_equal(lines, expected);
+    assert_int_equal(ready, strstr(lines, "FAIL") == NULL);
 }
 
 TEST(test_ready_fails_when_no_survivor_has_the_zone, SHOWN) {
@@ -105,8 +106,7 @@ TEST(test_ready_fails_when_no_survivor_has_the_zone, SHOWN) {
     expect_doubts("FAIL reach: n2, n3 can't use zone Z1: no route\n");
     (void)TEXT_COPY(route->cause, "AccessDenied");
     lose_route(EAST, ROUTE_ZONE, NONE_INDEX)->services = 2; /* another service's */
-    expect_doubts("FAIL reach: n2 can't use zone Z1: AccessDenied\n"
-                  "FAIL reach: n3 can't use zone Z1: no route\n");
+    expect_doubts(golden(1));
     route->works = true;
     expect_doubts("warning reach: n3 can't use zone Z1: no route\n");
 }
@@ -120,12 +120,7 @@ TEST(test_ready_warns_of_a_worse_or_untold_move, SHOWN) {
     }
     group.reports[WEST]->pages = false;
     lose_route(EU, ROUTE_PAGES, NONE_INDEX);
-    expect_doubts(
-        "warning reach: n2, n3 can't use kubernetes in a region: no route\n"
-        "warning messages: n2, n3 can't use receiver ops: no route\n"
-        "warning pages: n3 can't use alarm.url: no route\n"
-        "warning pages: n2 can't page: set `alarm.pagerduty`, `alarm.slack` or `alarm.url` in "
-        "noctuad.yaml there\n");
+    expect_doubts(golden(1));
 }
 
 TEST(test_ready_is_quiet_about_new_nodes_and_reports_without_reach, SHOWN) {
@@ -136,8 +131,7 @@ TEST(test_ready_is_quiet_about_new_nodes_and_reports_without_reach, SHOWN) {
     lose_link(EU, EAST, REACH_CUT_MS - 1); /* it has just started */
     expect_doubts("");
     group.reports[EU]->lost_links[0].for_ms++;
-    expect_doubts(
-        "warning links: n1 and n3 have no link: check `peers`, routes and firewalls on both\n");
+    expect_doubts(golden(1));
 }
 
 TEST(test_ready_names_who_lacks_members, SHOWN_WITH_SET) {

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/ready.h"
 #include "explain/words.h"
@@ -204,8 +205,7 @@ TEST(test_no_majority_of_clocks, SHOWN) {
     group.ahead_ms[EAST] = 2 * HOUR_MS;
     assert_false(is_ready());
     assert_string_equal(result_of("clock", &value), "FAIL");
-    assert_string_equal(value, "no majority of the clocks agrees: n1's clock is 2h ahead of n2's, "
-                               "n3's clock is 1h ahead of n2's: fix their NTP");
+    assert_text_equal(value, golden(1));
 }
 
 TEST(test_an_unread_secret_is_named, SHOWN) {

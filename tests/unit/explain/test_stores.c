@@ -1,5 +1,6 @@
 /* What people are told of a store that `before_switch` may have left writable. */
 #include "test.h"
+#include "golden.h"
 #include "explain/concerns.h"
 #include "move_scene.h"
 
@@ -25,8 +26,7 @@ TEST(test_the_alarm_about_a_store_does_not_end_because_a_move_begins, SHOWN) {
     facts.service_alarms[0] = ALARM_BIT(ALARM_STORE_WRITABLE);
     struct concern concern = {0};
     concerns_of_alarms(&facts, ALARM_BIT(ALARM_STORE_WRITABLE), copy_concern, &concern);
-    assert_string_equal(concern.text, "before_switch may have left the store writable in two "
-                                      "regions. A move to us-east-1 has not ended");
+    assert_text_equal(concern.text, golden(1));
 }
 
 /* After how long `store_writable` fires; -1 if it has no cause. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "base/text.h"
 #include "explain/concerns.h"
 #include "explain/ready.h"
@@ -35,9 +36,7 @@ static void fail_writes(const char *trouble, uint32_t age_ms) {
 
 TEST(test_failing_writes_page, SHOWN_WITH_SET) {
     fail_writes("timeout", 20000);
-    assert_string_equal(paged().text,
-                        "the primary e1:27017 answers, but write_check fails (timeout). Stop that "
-                        "mongod, so that the set elects another, or move the service");
+    assert_text_equal(paged().text, golden(1));
     assert_string_equal(paged().command,
                         "noctuactl failover nocturnal --to us-west-2 --reason \"...\"");
     assert_true(20000 + paged().page_after_ms < 60000);
@@ -133,13 +132,10 @@ TEST(test_ready_warns_of_silent_sources, SHOWN) {
     checks_of(0, WEST)->silences[place] = SILENCE_NO_DATA; /* an idle standby */
     assert_string_equal(warning("sources"), "");
     checks_of(0, EAST)->silences[place] = checks_of(2, EAST)->silences[place] = SILENCE_NO_DATA;
-    assert_string_equal(
-        warning("sources"),
-        "check 5xx of us-east-1 is left out on n1, n3: the alarm has insufficient data");
+    assert_text_equal(warning("sources"), golden(1));
     checks_of(0, EAST)->silences[place] = checks_of(2, EAST)->silences[place] = 0;
     checks_of(1, WEST)->silences[place] = SILENCE_NO_ANSWER;
-    assert_string_equal(warning("sources"),
-                        "check 5xx of us-west-2 is left out on n2: CloudWatch doesn't answer");
+    assert_text_equal(warning("sources"), golden(2));
     checks_of(1, WEST)->silences[place] = SILENCE_OWN;
     assert_non_null(strstr(warning("sources"), "event credentials_not_renewed in its log"));
     service->checks[place].type = CHECK_HTTP;
