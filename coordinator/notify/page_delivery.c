@@ -4,8 +4,8 @@
 #include "base/text.h"
 #include "page.h"
 
-constexpr uint32_t SENDING_MAX = 16;       /* requests to one receiver at once */
-constexpr uint32_t REOPENING_ENDS_MAX = 2; /* attempts to send a reopening's end */
+static constexpr uint32_t SENDING_MAX = 16;       /* requests to one receiver at once */
+static constexpr uint32_t REOPENING_ENDS_MAX = 2; /* attempts to send a reopening's end */
 
 const char *receiver_word(enum incident_receiver receiver) {
     static const char *const words[INCIDENT_RECEIVER_COUNT] = {"pagerduty", "webhook", "slack"};
