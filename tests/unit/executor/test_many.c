@@ -70,9 +70,10 @@ TEST(test_the_dead_dont_take_the_living_ones_place) {
         (void)spec_add_service(spec, name);
     }
     for (uint32_t s = 0; s < SERVICE_MAX; s++) {
+        (void)TEXT_COPY(name, spec->services[s].name);
         for (uint32_t z = 0; z < ZONE_MAX; z++) {
             (void)snprintf(spec->services[s].zones[z].fence_name, DNS_NAME_SIZE,
-                           "_noctua-%s-%u.nocturnal.com", spec->services[s].name, z);
+                           "_noctua-%s-%u.nocturnal.com", name, z);
         }
     }
     scene_open_with(&scene, spec);
