@@ -4,7 +4,7 @@ explain_dep = declare_dependency(
   include_directories: include_directories('include'),
   dependencies: [base_dep, core_dep, config_dep, readings_dep, jansson_dep],
 )
-foreach floor : ['words', 'judge', 'ready', 'concerns', 'documents']
+foreach floor : ['words', 'judge', 'ready', 'outlook', 'concerns', 'documents']
   subdir(floor)
   explain_dep = declare_dependency(
     link_with: static_library(

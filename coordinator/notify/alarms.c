@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
+#include "explain/group.h"
 #include "explain/users.h"
 
 /* A node can judge these alarms without a quorum, and before it has caught up. */
@@ -22,7 +23,7 @@ struct alarm_round {
 };
 
 static bool has_quorum(const struct facts *facts) {
-    return facts_age_ms(facts) < QUORUM_RECENT_MS;
+    return facts_quorum_state(facts) != QUORUM_LOST;
 }
 
 /* Returns whether this node can judge the alarm for the group and for every service. */
@@ -76,6 +77,7 @@ static void note_concern(void *context, const struct concern *concern) {
         return;
     }
     struct incident_cause cause = {.concern = *concern, .leads = round->facts->leads};
+    cause.concern.outlook = NULL; /* a cause outlasts the round */
     (void)TEXT_COPY(cause.service, service);
     if (of_service) {
         const struct service *s = &state->services[concern->service];

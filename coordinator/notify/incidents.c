@@ -62,7 +62,7 @@ static struct track *note_track(struct incidents *incidents, enum alarm alarm, c
 }
 
 struct gist gist_of(const struct incident_cause *cause) {
-    struct gist gist = {.outlook = cause->concern.outlook};
+    struct gist gist = {.outlook = cause->concern.next_code};
     (void)snprintf(gist.command, sizeof gist.command, "%s", cause->line + cause->statement_length);
     return gist;
 }

@@ -14,6 +14,7 @@
 #include "explain/words.h"
 #include "explain/documents.h"
 #include "explain/preview.h"
+#include "explain/outlook.h"
 #include "server_private.h"
 
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
@@ -253,10 +254,11 @@ static bool complete_choice(struct operator_request *request, const struct facts
         bool approves = request->command->kind == COMMAND_APPROVE;
         c->epoch = approves ? s->epoch + 1 : s->execution.epoch;
     }
-    struct course course;
-    bool turns = course_judge(facts, service, &course) && course.turn_to != NONE_INDEX;
     if (request->command->kind == COMMAND_APPROVE && c->to[0] == '\0') {
-        uint32_t to = turns ? course.turn_to : preview_choose_destination(facts, service);
+        struct outlook outlook;
+        outlook_judge(facts, service, &outlook);
+        bool turns = outlook.has_course && outlook.course.turn_to != NONE_INDEX;
+        uint32_t to = turns ? outlook.course.turn_to : preview_choose_destination(facts, service);
         if (to == NONE_INDEX) {
             return request_fail(request, EXIT_CODE_REFUSED, "NO_REGION",
                                 "no region can take %s now. Name one with --to REGION", s->name);

@@ -12,13 +12,11 @@
 #include "core/move.h"
 #include "core/policy.h"
 #include "explain/concern.h"
-#include "explain/countdown.h"
-#include "explain/course.h"
 #include "explain/documents.h"
-#include "explain/held_move.h"
 #include "explain/outage.h"
 #include "explain/preview.h"
 #include "explain/words.h"
+#include "explain/outlook_words.h"
 #include "server_private.h"
 
 /* Returns the service that a request is about, or NONE_INDEX if it is about none or all. */
@@ -169,19 +167,23 @@ static void say_released_moves(const struct facts *facts, uint32_t only, struct 
     const char *first = NULL;
     bool needs_pause = false;
     for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
-        struct held_move move;
-        bool is_meant = only == NONE_INDEX || s == only;
-        if (!is_meant || !held_move_find(facts, s, &move) || move.end_ms == UINT64_MAX) {
+        if (only != NONE_INDEX && s != only) {
             continue;
         }
-        if (move.is_open &&
+        struct outlook outlook;
+        outlook_judge(facts, s, &outlook);
+        const struct held_move *move = &outlook.held;
+        if (!outlook.has_held || move->end_ms == UINT64_MAX) {
+            continue;
+        }
+        if (move->is_open &&
             (facts->state->services[s].execution.skipped_gates & GATE_BIT(GATE_PAUSED)) != 0) {
             continue; /* no override has held this move, and none can stop it */
         }
-        needs_pause = needs_pause || comes_too_soon_for_veto(&move);
+        needs_pause = needs_pause || comes_too_soon_for_veto(move);
         if (count++ == 0) {
             first = facts->state->services[s].name;
-            say_released_move(facts, s, &move, answer);
+            say_released_move(facts, s, move, answer);
         }
     }
     /* A move that only changes DNS takes less time than typing a command. */
@@ -320,26 +322,28 @@ static void say_cooldown(const struct facts *facts, uint32_t service, struct ans
 
 /* Words the approval of an undo or a redirection. Returns false if a failover was approved
  * instead. */
-static bool say_turn_approved(const struct facts *facts, uint32_t service, struct answer *answer) {
-    const struct service *s = &facts->state->services[service];
+static bool say_turn_approved(const struct facts *facts, const struct outlook *outlook,
+                              struct answer *answer) {
+    const struct service *s = &facts->state->services[outlook->service];
     const struct execution *execution = &s->execution;
-    struct course course;
-    if (!course_judge(facts, service, &course)) {
+    const struct course *course = &outlook->course;
+    struct course_words words;
+    if (!outlook_describe_course(facts, outlook, &words)) {
         return false;
     }
     /* If it still waits for an approval, the rule has chosen another region since the page. */
-    if (course.wait >= COURSE_GATE) {
+    if (course->wait >= COURSE_GATE) {
         answer_say(answer, "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name,
-                   course.why, course.purpose, course.command);
+                   words.why, words.purpose, words.command);
         return true;
     }
     /* The leader may have begun it already. */
     bool has_begun =
         !s->suspect.open && (execution->turn == TURN_UNDO || execution->turn == TURN_REDIRECT);
-    if (course.turn_to == NONE_INDEX && !has_begun) {
+    if (course->turn_to == NONE_INDEX && !has_begun) {
         return false;
     }
-    uint32_t to = course.turn_to != NONE_INDEX ? course.turn_to : execution->to;
+    uint32_t to = course->turn_to != NONE_INDEX ? course->turn_to : execution->to;
     bool undoes = to == move_users_region(s);
     answer_say(answer, "approved: Noctua %s the move of %s%s to %s. %s",
                undoes ? "undoes" : "redirects", s->name, undoes ? ", back" : "",
@@ -351,18 +355,22 @@ static bool say_turn_approved(const struct facts *facts, uint32_t service, struc
  * blocks the move. */
 static void say_approved(const struct facts *facts, uint32_t service, struct answer *answer) {
     const struct service *s = &facts->state->services[service];
+    struct outlook outlook;
+    outlook_judge(facts, service, &outlook);
+    if (say_turn_approved(facts, &outlook, answer)) {
+        return;
+    }
     const char *to = region_name(facts->state, s->suspect.approved_to);
-    struct outage outage;
     char why[CONCERN_TEXT_SIZE] = "";
     char command[CONCERN_TEXT_SIZE];
-    if (!outage_judge(facts, service, &outage) || !outage_say_why(facts, &outage, why)) {
-        struct countdown countdown;
-        bool waits = countdown_of_service(facts, service, &countdown) && countdown.soonest_ms > 0;
+    if (outlook.next.action != NEXT_STAYS) {
+        bool waits = outlook.next.soonest_ms > 0;
         answer_say(answer, "approved: %s moves to %s%s. %s", s->name, to,
                    waits ? " once the outage is confirmed" : "", ADVICE(watch, s->name));
         return;
     }
-    bool moves = outage_find_way_out(facts, &outage, command);
+    outlook_say_obstacles(facts, &outlook, why);
+    bool moves = advised_move_write(facts->state, service, outlook.way_out, command);
     answer_say(answer, "approved, but %s does NOT move yet: %.200s. %s: %.200s", s->name, why,
                moves ? "To move it now" : "The choices",
                moves ? command : ADVICE(explain, s->name));
@@ -375,9 +383,7 @@ static void say_choice(const struct facts *facts, const Noctua__ChoiceRequest *r
     answer->document = document_service(facts, service);
     switch (request->kind) {
     case NOCTUA__CHOICE_REQUEST__KIND__APPROVE:
-        if (!say_turn_approved(facts, service, answer)) {
-            say_approved(facts, service, answer);
-        }
+        say_approved(facts, service, answer);
         break;
     case NOCTUA__CHOICE_REQUEST__KIND__REJECT:
         if (s->execution.is_turn_rejected && execution_is_open(&s->execution)) {

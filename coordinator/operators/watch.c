@@ -6,11 +6,11 @@
 #include "base/text.h"
 #include "core/capacity.h"
 #include "core/tries.h"
-#include "explain/course.h"
 #include "explain/document_memory.h"
 #include "explain/documents.h"
 #include "explain/past.h"
 #include "explain/words.h"
+#include "explain/outlook_words.h"
 #include "server_private.h"
 
 #define WATCH_BUFFERED_MAX_BYTES (1024 * 1024) /* unread by the client: hold events back */
@@ -106,9 +106,12 @@ static void add_waits_of(uint32_t told[STEP_MAX + 1], const struct facts *facts,
         }
     }
     /* A sick region's share of failed probes changes all the time, and is no new cause. */
-    struct course course;
-    if (course_judge(facts, service, &course) && course.wait > COURSE_COPIES &&
-        is_news(&told[STEP_MAX], event->epoch, course.wait == COURSE_SICK ? "" : course.why)) {
+    struct outlook outlook;
+    struct course_words course;
+    outlook_judge(facts, service, &outlook);
+    enum course_wait wait = outlook.course.wait;
+    if (wait > COURSE_COPIES && outlook_describe_course(facts, &outlook, &course) &&
+        is_news(&told[STEP_MAX], event->epoch, wait == COURSE_SICK ? "" : course.why)) {
         add_row(event, "waiting", document_text(course.why), events);
     }
 }

@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "explain/past.h"
 #include "explain/preview.h"
+#include "explain/outlook_words.h"
 #include "metrics_private.h"
 
 #define BUCKET_MAX 10
@@ -376,10 +377,12 @@ static void render_services(const struct facts *facts, struct buffer *out) {
     }
     metrics_family(out, "noctua_service_state", "gauge", "1, with the state's word as a label.");
     for (uint32_t s = 0; s < state->spec.service_count; s++) {
+        struct outlook outlook;
+        outlook_judge(facts, s, &outlook);
         buffer_append_format(out,
                              "noctua_service_state{service=\"%s\",mode=\"%s\",state=\"%s\"} 1\n",
                              state->services[s].name, mode_text(state->spec.services[s].mode),
-                             document_service_state(facts, s));
+                             service_state_word(outlook.state));
     }
 }
 

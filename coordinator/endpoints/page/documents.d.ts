@@ -73,8 +73,13 @@ interface Service {
     active: string | null;
     target: string | null;
     if_active_died: string | null;
-    failing_gate: string | null;
-    next: { action: "move" | "ask" | "wait" | "stay" | null; obstacle: string | null; in_ms: number | null };
+    next: {
+        action: "move" | "ask" | "wait" | "stay" | null;
+        obstacle: string | null;
+        obstacle_text: string | null;
+        in_ms: number | null;
+        faults: string | null;
+    };
     /** The time until the last user is served in the new region, and the parts that come on top of it. */
     served: { in_ms: number; on_top: string[] } | null;
     confirming_ms: number | null;

@@ -9,21 +9,6 @@ import { ago, checkWords, count, duration, HOUR, isMove, joined, listed, wholeDu
 const COLUMN_PX = 150;
 const BESIDE_COLUMNS_PX = 400;
 
-/**
- * Why a service would stay, by the code in `next.obstacle`. For a gate, the node sends the words.
- * @type {Record<string, string>}
- */
-const OBSTACLES = {
-    "maintenance": "in maintenance",
-    "no_check": "no check would notice",
-    "no_quorum": "no quorum",
-    "no_target": "no region can take over",
-    "not_adopted": "not adopted",
-    "observe": "mode observe only watches",
-    "quorum": "the group would have no quorum",
-    "reach": "the next leader can't reach its targets",
-};
-
 /** @param {Service} service @param {Place} place */
 function errorPercent(service, place) {
     return service.errors.find(({ region }) => region === place.region)?.percent ?? 0;
@@ -67,6 +52,9 @@ function standbyWord(service, place, group) {
     }
     if (service.active === null || place.verdict === "degraded") {
         return [place.verdict === "degraded" ? "watch" : "idle", place.verdict];
+    }
+    if (isNext && service.next.faults) {
+        return ["watch", "not ready"];
     }
     if (isNext && wouldMove) {
         return ["confirming", "blocked"].includes(service.state) ? ["move", "is next"] : ["idle", "ready"];
@@ -113,8 +101,11 @@ function nextWords(service, now) {
             (operation.course?.held ? ", but held" : "") +
             (served && service.state === "moving" ? `, users served ${served}` : "");
     }
-    const { action, obstacle, in_ms: inMs } = service.next;
+    const { action, obstacle, obstacle_text: obstacleText, in_ms: inMs, faults } = service.next;
     const isDown = isInTrouble(service);
+    if (faults) {
+        return `a failover would not work (failing: ${faults})`;
+    }
     if (inMs !== null) {
         const [does, wouldDo] =
             action === "move" ? ["moves", "would move"] : ["asks for approval", "would ask for approval"];
@@ -126,7 +117,7 @@ function nextWords(service, now) {
         return isDown ? `users served ${served}; ${begins}` : `would serve users ${served}`;
     }
     return obstacle === null ? service.if_active_died ?? ""
-        : `${isDown ? "stays" : "would stay"}: ${service.failing_gate ?? OBSTACLES[obstacle] ?? obstacle}`;
+        : `${isDown ? "stays" : "would stay"}: ${obstacleText ?? obstacle}`;
 }
 
 /** When the service moved, if that was in the last 12 hours. @param {Service} service @param {number} now */

@@ -17,6 +17,7 @@
 #include "explain/served.h"
 #include "explain/backups.h"
 #include "explain/group.h"
+#include "explain/target_readings.h"
 #include "rows.h"
 
 /* What a row of the table of concerns is about: the group, a service, a run of a runbook, an
@@ -198,7 +199,7 @@ static const struct row rows[] = {
     ROW("message not sent",    GROUP,    SOON, NONE,              messages_refused,  NULL,
         "A receiver didn't get its last [message](../topics/messages.md).",
         "Correct the receiver, and run {notify_test}."),
-    ROW("not ready",           SERVICE,  SOON, NOT_READY,         not_ready,         "could not be moved if its active region died now",
+    ROW("not ready",           SERVICE,  SOON, NOT_READY,         not_ready,         NULL,
         "A failover would fail (alarm after `alarm.not_ready_after`, unless vetoed or "
         "paused).", NULL),
     ROW("standby errors",      SERVICE,  SOON, NONE,              standby_errors,    "has a standby that fails many probes",
@@ -237,7 +238,8 @@ struct search {
     /* A bit mask (see ALARM_BIT) that limits the search to the concerns that have one of these
      * alarms. To include the concerns that have no alarm, set the bit of ALARM_NONE. */
     uint64_t alarms;
-    uint32_t service; /* NONE_INDEX to search all services */
+    uint32_t service;               /* NONE_INDEX to search all services */
+    const struct outlook *outlooks; /* of all services, or only of that service */
     concern_visit visit;
     void *context;
 };
@@ -292,6 +294,9 @@ static void evaluate_row(const struct search *search, uint32_t kind, uint32_t in
                               .alarm = row->kind.alarm};
     bool is_wanted = search->service == NONE_INDEX || concern.service == NONE_INDEX ||
                      search->service == concern.service;
+    if (is_wanted && concern.service != NONE_INDEX) {
+        concern.outlook = &search->outlooks[search->service == NONE_INDEX ? concern.service : 0];
+    }
     /* The search wants only concerns with certain alarms. The caller has already tested the row's
      * default alarm. But the row's function (`row->holds`) may choose a different alarm, so test
      * the alarm again after that call. */
@@ -328,19 +333,35 @@ static void visit_concerns(const struct search *search) {
     }
 }
 
+static void judge_and_visit(const struct facts *facts, uint64_t alarms, concern_visit visit,
+                            void *context) {
+    struct outlook outlooks[SERVICE_MAX];
+    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
+        outlook_judge(facts, s, &outlooks[s]);
+        if ((alarms & ALARM_BIT(ALARM_NOT_READY)) != 0) {
+            outlook_add_forecast(facts, &outlooks[s]);
+        }
+    }
+    visit_concerns(&(struct search){facts, alarms, NONE_INDEX, outlooks, visit, context});
+}
+
 void concerns_each(const struct facts *facts, concern_visit visit, void *context) {
-    visit_concerns(&(struct search){facts, UINT64_MAX, NONE_INDEX, visit, context});
+    judge_and_visit(facts, UINT64_MAX, visit, context);
 }
 
 void concerns_of_alarms(const struct facts *facts, uint64_t alarms, concern_visit visit,
                         void *context) {
-    visit_concerns(
-        &(struct search){facts, alarms & ~ALARM_BIT(ALARM_NONE), NONE_INDEX, visit, context});
+    judge_and_visit(facts, alarms & ~ALARM_BIT(ALARM_NONE), visit, context);
 }
 
-void concerns_of_service(const struct facts *facts, uint32_t service, concern_visit visit,
-                         void *context) {
-    visit_concerns(&(struct search){facts, UINT64_MAX, service, visit, context});
+void concerns_of_outlooks(const struct facts *facts, const struct outlook *outlooks,
+                          concern_visit visit, void *context) {
+    visit_concerns(&(struct search){facts, UINT64_MAX, NONE_INDEX, outlooks, visit, context});
+}
+
+void concerns_of_service(const struct facts *facts, const struct outlook *outlook,
+                         concern_visit visit, void *context) {
+    visit_concerns(&(struct search){facts, UINT64_MAX, outlook->service, outlook, visit, context});
 }
 
 /* Returns true if this node doesn't know enough yet to decide whether the service should have this
@@ -359,13 +380,12 @@ static bool lacks_facts_for_alarm(const struct facts *facts, enum alarm alarm, u
     }
     switch (alarm) {
     case ALARM_RECORDS_ELSEWHERE:
-        return !concern_targets_are_read(facts, service) ||
+        return !targets_are_read(facts, service) ||
                dns_find_facts(facts, service).answers.result == ANSWERS_NOT_YET;
     case ALARM_FOREIGN_CHANGE:
-        return !concern_targets_are_read(facts, service) ||
-               !concern_targets_are_readable(facts, service);
+        return !targets_are_read(facts, service) || !targets_are_readable(facts, service);
     case ALARM_NOT_READY:
-        return !concern_targets_are_read(facts, service);
+        return !targets_are_read(facts, service);
     case ALARM_MOVE_STOPPED:
         return facts->waiting[service].for_ms > 0 || facts->waiting[service].stalled_ms > 0;
     case ALARM_DOWN:

@@ -3,9 +3,9 @@
 #include "explain/databases.h"
 
 #include "core/move.h"
-#include "explain/decision.h"
 #include "explain/strayed.h"
 #include "explain/target_advice.h"
+#include "explain/outlook_words.h"
 #include "rows.h"
 
 /* A database's own tools get this long to replace a primary within its region. */
@@ -43,8 +43,9 @@ static void say_two_primaries(const struct facts *facts, uint32_t service, uint3
                                                              : "where the service is active";
     bool may_turn = is_moving && move_may_be_replaced(s) && !move_has_switched(&s->execution);
     concern->news = 2 * wanted + may_turn; /* an open page is sent again if its advice changes */
-    struct decision decision;
-    bool has_way_back = move_has_way_back(s) && decision_find(facts, service, &decision);
+    struct decision_words decision;
+    bool has_way_back =
+        move_has_way_back(s) && outlook_describe_decision(facts, concern->outlook, &decision);
     const char *there = region_name(facts->state, wanted);
     concern_say(concern->text, "%s has a second primary in %s. ", spec->name,
                 region_name(facts->state, (uint32_t)__builtin_ctz(others)));

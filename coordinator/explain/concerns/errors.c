@@ -10,9 +10,9 @@
 #include "explain/checks.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
-#include "explain/preview.h"
 #include "explain/words.h"
 #include "explain/outage.h"
+#include "explain/outlook_words.h"
 
 /* How long the alarm `errors` waits before it is sent. The alarm's text says whether a standby is
  * better than the active region. The nodes' opinions of the standby arrive one after the other, so
@@ -24,41 +24,12 @@ static bool is_standby(const struct state *state, uint32_t service, uint32_t reg
            spec_may_serve(&state->spec, service, region);
 }
 
-/* Returns true if the failed probes of the active region, which still answers, could start an
- * automatic failover. That needs a check with the key `errors` in the spec, which sets a limit on
- * the share of failed probes. A node's opinion becomes ERRORS_TOO_MANY only if such a limit is
- * exceeded. So it is enough to look for a node with that opinion of the active region. */
-static bool errors_may_move_service(const struct state *state, uint32_t service) {
-    const struct service *s = &state->services[service];
-    bool moves = false;
-    for (uint32_t n = 0; n < state->node_count; n++) {
-        moves = moves || s->opinions[s->active][n].errors == ERRORS_TOO_MANY;
-    }
-    return moves;
-}
-
 static bool has_errors_key(const struct spec_service *spec) {
     bool has = false;
     for (uint32_t c = 0; c < spec->check_count; c++) {
         has = has || spec->checks[c].errors_percent != 0;
     }
     return has;
-}
-
-/* Called when many probes of the active region fail. Returns a standby that would serve users
- * better, or NONE_INDEX if there is none. Among several such standbys, it prefers the one that an
- * automatic failover would choose, and otherwise returns the first. */
-static uint32_t find_better_standby(const struct facts *facts, uint32_t service) {
-    const struct state *state = facts->state;
-    uint32_t chosen = preview_choose_destination(facts, service);
-    uint32_t better = NONE_INDEX;
-    for (uint32_t r = 0; r < state->spec.region_count; r++) {
-        if (is_standby(state, service, r) && errors_region_is_better(state, service, r) &&
-            (better == NONE_INDEX || r == chosen)) {
-            better = r;
-        }
-    }
-    return better;
 }
 
 /* Appends, for each standby, why a move there wouldn't help. */
@@ -91,7 +62,8 @@ static void say_why_no_standby_helps(const struct facts *facts, uint32_t service
 bool concern_errors(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    if (!service_is_managed(s) || !errors_are_seen(state, service, s->active)) {
+    const struct outlook *outlook = concern->outlook;
+    if (!outlook->errors.are_seen) {
         return false;
     }
     if (state->spec.services[service].mode == MODE_OBSERVE) {
@@ -104,10 +76,10 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
     concern->hidden = errors_are_the_reason(state, service);
     document_say_errors(facts, service, s->active, concern->text);
     concern_advise(concern, ADVICE(explain, s->name));
-    uint32_t to = find_better_standby(facts, service);
+    uint32_t to = outlook->errors.better;
     bool has_move = move_holds_operation(s, EXECUTION_SWITCHOVER);
     bool is_suspected = s->suspect.open || outage_looks_down(facts, service, s->active);
-    concern->outlook = has_move ? REGION_MAX : to;
+    concern->next_code = has_move ? REGION_MAX : to;
     if (to == NONE_INDEX) {
         say_why_no_standby_helps(facts, service, concern);
     } else {
@@ -117,18 +89,17 @@ bool concern_errors(const struct facts *facts, uint32_t service, struct concern 
                     : outage_standby_is_silent(facts, service, to)
                         ? "a cold standby with silent nodes"
                         : "a cold standby");
-        if (!errors_may_move_service(state, service) && !has_move && !is_suspected) {
+        if (outlook->errors.needs_order) {
             concern_say(concern->text, ", but %s",
                         has_errors_key(&state->spec.services[service])
                             ? "too few probes fail for an automatic move"
                             : "the spec allows no automatic move because of errors");
-            char doubt[CONCERN_TEXT_SIZE] = "";
-            if (outage_say_doubt(facts, service, doubt)) {
-                concern_say(concern->text, "; %s", doubt);
-            } else {
-                concern->needs_action =
-                    outage_find_switchover(facts, service, to, concern->command);
+            if (outlook->doubt.kind != MOVE_DOUBT_NONE) {
+                concern_say(concern->text, "; ");
+                outlook_say_doubt(state, outlook, concern->text);
             }
+            concern->needs_action =
+                advised_move_write(state, service, outlook->errors.switchover, concern->command);
         }
     }
     bool may_move = has_errors_key(&state->spec.services[service]) || is_suspected;

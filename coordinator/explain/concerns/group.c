@@ -12,7 +12,7 @@
 #include "explain/past.h"
 #include "explain/words.h"
 #include "explain/node_file.h"
-#include "explain/outage.h"
+#include "explain/observers.h"
 
 #define CERTIFICATE_DAYS 7
 /* A node that is cut off alone can't tell that the others still grant leases, so it waits a little
@@ -354,13 +354,13 @@ bool concern_restart_needed(const struct facts *facts, uint32_t node, struct con
  * region. If that region died, the votes wouldn't be enough to start an automatic failover. */
 bool concern_few_observers(const struct facts *facts, uint32_t group, struct concern *concern) {
     (void)group;
-    if (facts_lacks_quorum(facts) || outage_least_spare_observers(facts, true) >= 0) {
+    if (facts_lacks_quorum(facts) || observers_least_spare(facts, true) >= 0) {
         return false;
     }
     char scope[CONCERN_TEXT_SIZE];
     concern->is_expected_after_failover = true;
     concern_say(concern->text, "to confirm an outage, so no failover%s starts by itself",
-                outage_scope_of_missing_votes(facts, true, scope));
+                observers_scope_of_missing_votes(facts, true, scope));
     say_silent_nodes(facts, ". Silent: ", concern->text);
     concern_advise(concern, ADVICE(nodes));
     concern_say(concern->sentence,

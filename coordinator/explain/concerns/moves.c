@@ -11,9 +11,7 @@
 #include "explain/concern.h"
 #include "explain/target_advice.h"
 #include "explain/databases.h"
-#include "explain/decision.h"
 #include "explain/dns.h"
-#include "explain/course.h"
 #include "explain/waiting_steps.h"
 #include "explain/words.h"
 #include "explain/ending.h"
@@ -21,6 +19,7 @@
 #include "explain/outage.h"
 #include "explain/past.h"
 #include "explain/promises.h"
+#include "explain/outlook_words.h"
 
 /* How long a DNS step may wait for an accepted change to reach all of the zone's name servers.
  * After that, the step is reported as late. Route 53 usually needs less than a minute. */
@@ -167,9 +166,8 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
     if (waiting->for_ms < limit_ms + (facts->leads ? 0 : OTHERS_LATER_MS)) {
         return false;
     }
-    struct course course;
-    bool is_move = course_judge(facts, service, &course);
-    if (is_move && course_is_held(&course)) {
+    bool is_move = concern->outlook->has_course;
+    if (is_move && course_is_held(&concern->outlook->course)) {
         /* The step waits because the move's destination is unhealthy. A concern in turns.c reports
          * that, so don't report it here too. */
         return false;
@@ -189,7 +187,8 @@ bool concern_step_waits(const struct facts *facts, uint32_t service, struct conc
         concern_offer(concern, "Next", ADVICE(explain, s->name));
     }
     if (is_move) {
-        concern_say(concern->text, ". %s", course.users);
+        concern_say(concern->text, ". ");
+        course_say_users(facts->state, service, concern->text);
     }
     concern_say(concern->page, "%s: the %s makes no progress, and %s: %s", s->name,
                 operation_noun(s->execution.kind),
@@ -205,27 +204,27 @@ static void say_moving(const struct facts *facts, uint32_t service, struct conce
     const struct service *s = &facts->state->services[service];
     const char *to = region_name(facts->state, s->execution.to);
     char words[CONCERN_TEXT_SIZE] = "";
-    struct course course;
+    const struct outlook *outlook = concern->outlook;
+    struct course_words course;
     if (s->execution.phase == EXECUTION_CANCELLING) {
         concern_say(concern->sentence, "The move of %s to %s is being cancelled.", s->name, to);
         return;
     }
     concern_say(words, "%s is moving from %s to %s", s->name,
                 region_name(facts->state, s->execution.from), to);
-    struct promise promise;
-    bool has_promise = promise_of_move(facts, service, &promise);
-    if (has_promise) {
+    if (outlook->has_move_time) {
         concern_say(words, ", and serves all users there in ");
-        promise_say(&promise, words);
+        promise_say(&outlook->move_time, words);
     }
-    bool waits = course_judge(facts, service, &course) && course.wait > COURSE_LEASE;
+    bool waits =
+        outlook->course.wait > COURSE_LEASE && outlook_describe_course(facts, outlook, &course);
     if (waits) {
-        concern_say(words, has_promise ? ". The move waits: " : ", and waits: ");
+        concern_say(words, outlook->has_move_time ? ". The move waits: " : ", and waits: ");
         course_say(&course, words);
     } else {
         operation_say_wait(facts, service, words);
     }
-    if (waits && course.wait == COURSE_PAUSE) {
+    if (waits && outlook->course.wait == COURSE_PAUSE) {
         concern_advise(concern, course.command);
         concern_end_sentence(concern, words, course.purpose);
         return;
@@ -252,9 +251,10 @@ static bool has_unknown_loss(const struct state *state, const struct service *s)
 
 /* A failover out of a region whose public URL works waits for a destination that is fully ready.
  * The application may be dead all the same, so the first page says how to end that wait. */
-static void offer_to_hurry(const struct facts *facts, uint32_t service, struct concern *concern) {
-    struct decision decision;
-    if (decision_find(facts, service, &decision) && decision.kind == DECISION_URL) {
+static void offer_to_hurry(const struct facts *facts, struct concern *concern) {
+    struct decision_words decision;
+    if (concern->outlook->decision.kind == DECISION_URL &&
+        outlook_describe_decision(facts, concern->outlook, &decision)) {
         concern_say(concern->page, ", and waits: %s. %s: %s", decision.why, decision.opening,
                     decision.command);
     }
@@ -306,6 +306,6 @@ bool concern_moving(const struct facts *facts, uint32_t service, struct concern 
                 just_ended ? "has ended its move" : "is moving", to,
                 just_ended ? result : ", and you are paged if that fails", concern->text,
                 CLOCK_OF(execution->start_wall_ms));
-    offer_to_hurry(facts, service, concern);
+    offer_to_hurry(facts, concern);
     return true;
 }

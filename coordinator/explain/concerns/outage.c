@@ -1,4 +1,4 @@
-/* The concerns about a service whose active region is down. explain/outage.h decides which stage
+/* The concerns about a service whose active region is down. The outlook says which stage
  * the outage is in: undecided, being confirmed, waiting for approval, or blocked. This file chooses
  * the alarm and writes the texts for each stage.
  *
@@ -15,14 +15,11 @@
 #include "core/standing.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
-#include "explain/countdown.h"
-#include "explain/decision.h"
 #include "explain/group.h"
-#include "explain/held_move.h"
 #include "explain/set_choices.h"
 #include "explain/words.h"
-#include "explain/outage.h"
 #include "explain/promises.h"
+#include "explain/outlook_words.h"
 
 /* How long an outage must last before the alarm `down` is sent. Even if all goes well, the group
  * needs some time to decide on a failover: the nodes notice the outage one after the other, and the
@@ -42,15 +39,9 @@
 /* Most outages of a crash loop end earlier than this before their move. */
 #define IMMINENT_MS 10000
 
-/* The values of concern->outlook. A countdown adds its destination and its kind to the last. */
-enum {
-    OUTLOOK_STAYS,
-    OUTLOOK_ANY_MOMENT,
-    OUTLOOK_AFTER_HOLD,
-    OUTLOOK_AFTER_VOTES,
-    OUTLOOK_HELD, /* by a person, without an end */
-    OUTLOOK_COUNTDOWN
-};
+/* concern->next_code is a value of enum later. A countdown adds its destination and its kind to
+ * this number. */
+constexpr uint32_t FIRST_COUNTDOWN_CODE = LATER_HELD + 1;
 
 static const char *outage_service_name(const struct facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;
@@ -60,11 +51,10 @@ static bool is_observed(const struct facts *facts, uint32_t service) {
     return facts->state->spec.services[service].mode == MODE_OBSERVE;
 }
 
-/* Whether the service's active region has an outage about which people should be paged; if so,
- * fills *ret. Always false in mode `observe`, where concern_observed reports the outage and pages
- * nobody. */
-static bool find_pageable_outage(const struct facts *facts, uint32_t service, struct outage *ret) {
-    return !is_observed(facts, service) && outage_judge(facts, service, ret);
+/* Whether the service's active region has an outage about which people should be paged. In mode
+ * `observe`, concern_observed reports the outage and pages nobody. */
+static bool has_pageable_outage(const struct facts *facts, const struct outlook *outlook) {
+    return outlook->has_outage && !is_observed(facts, outlook->service);
 }
 
 /* Writes which region is down at the start of both concern->text and concern->sentence. */
@@ -125,41 +115,20 @@ static bool say_lost_majority(const struct facts *facts, const struct outage *ou
     return true;
 }
 
-/* Returns whether the service will move without a person once its obstacle is gone, as an OUTLOOK_
- * value. Appends the time to `details`, if there is one. */
-static uint32_t say_later_move(const struct facts *facts, const struct outage *outage,
-                               char details[CONCERN_TEXT_SIZE]) {
-    struct held_move held;
-    if (!held_move_find(facts, outage->service, &held) || held.is_open ||
-        move_needs_person(&facts->state->services[outage->service])) {
-        return OUTLOOK_STAYS;
-    }
-    if (held.end_ms == UINT64_MAX) {
-        return OUTLOOK_HELD;
-    }
-    if (!outage->of_errors && outage->votes.down < outage->votes.need) {
-        return OUTLOOK_AFTER_VOTES;
-    }
-    if (held.hold_count == 0) {
-        return OUTLOOK_ANY_MOMENT;
-    }
-    concern_say(details, ". After %s, it ", CLOCK_OR_DATE_OF(facts, held.end_ms));
-    held_move_say(facts->state, &held, details);
-    return OUTLOOK_AFTER_HOLD;
-}
-
 /* Adds to the concern why the service doesn't move by itself, and which command would move it.
  * `details` gets what only the page says. */
-static void say_why_service_stays(const struct facts *facts, const struct outage *outage,
-                                  struct concern *concern, char details[CONCERN_TEXT_SIZE]) {
+static void say_why_service_stays(const struct facts *facts, struct concern *concern,
+                                  char details[CONCERN_TEXT_SIZE]) {
+    const struct outlook *outlook = concern->outlook;
+    const struct outage *outage = &outlook->outage;
     const char *name = outage_service_name(facts, outage);
     char why[CONCERN_TEXT_SIZE] = "";
-    struct decision decision;
-    bool has_decision = !outage->is_alone && decision_find(facts, outage->service, &decision);
+    struct decision_words decision;
+    bool has_decision = !outage->is_alone && outlook_describe_decision(facts, outlook, &decision);
     if (has_decision) { /* it comes first, because the end of a long sentence is cut */
         concern_say(why, "%s; ", decision.why);
     }
-    (void)outage_say_why(facts, outage, why);
+    outlook_say_obstacles(facts, outlook, why);
     /* The replica set may have lost its majority. Don't report that while the confirm window is
      * still running, because the set may yet elect a primary by itself. */
     bool is_early = outage->stage == OUTAGE_CONFIRMING;
@@ -167,13 +136,14 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
         concern->needs_action = outage->stage == OUTAGE_BLOCKED;
         return;
     }
-    bool moves = outage_find_way_out(facts, outage, concern->command);
+    bool moves =
+        advised_move_write(facts->state, outlook->service, outlook->way_out, concern->command);
     if (!moves) {
         concern_advise(concern, outage->is_alone ? ADVICE(nodes) : ADVICE(explain, name));
     }
-    char doubt[CONCERN_TEXT_SIZE] = "";
-    if (!has_decision && outage_say_doubt(facts, outage->service, doubt)) {
-        concern_say(why, "; %s", doubt);
+    if (!has_decision && outlook->doubt.kind != MOVE_DOUBT_NONE) {
+        concern_say(why, "; ");
+        outlook_say_doubt(facts->state, outlook, why);
     }
     bool have_failed = held_move_have_standbys_failed(facts->state, outage->service);
     if (have_failed && facts->state->spec.services[outage->service].database_count > 0) {
@@ -190,32 +160,39 @@ static void say_why_service_stays(const struct facts *facts, const struct outage
         purpose = decision.opening;
     }
     concern_say(concern->text, ", and nothing moves by itself: %s", why);
-    static const char *const until[] = {"", " now, but can at any moment if this changes", " yet",
-                                        " until more regions vote", ""};
-    concern->outlook = say_later_move(facts, outage, details);
-    concern->needs_action =
-        outage->stage == OUTAGE_BLOCKED && !facts_is_cut_off(facts) &&
-        (concern->outlook == OUTLOOK_STAYS || concern->outlook == OUTLOOK_AFTER_VOTES);
-    concern_say(concern->sentence, ". %s does not move by itself%s: ", name,
-                until[concern->outlook]);
+    static const char *const until[] = {[LATER_NEVER] = "",
+                                        [LATER_ANY_MOMENT] =
+                                            " now, but can at any moment if this changes",
+                                        [LATER_AFTER_HOLD] = " yet",
+                                        [LATER_AFTER_VOTES] = " until more regions vote",
+                                        [LATER_HELD] = ""};
+    if (outlook->later == LATER_AFTER_HOLD) {
+        concern_say(details, ". After %s, it ", CLOCK_OR_DATE_OF(facts, outlook->held.end_ms));
+        held_move_say(facts->state, &outlook->held, details);
+    }
+    concern->next_code = outlook->later;
+    concern->needs_action = outage->stage == OUTAGE_BLOCKED && !facts_is_cut_off(facts) &&
+                            (outlook->later == LATER_NEVER || outlook->later == LATER_AFTER_VOTES);
+    concern_say(concern->sentence, ". %s does not move by itself%s: ", name, until[outlook->later]);
     concern_end_sentence(concern, why, purpose);
 }
 
 /* Describes what happens next in an outage whose failover nothing blocks. Says when Noctua will ask
  * for approval, or when the service will move and serve its users. Gives the command that stops or
  * approves the move. */
-static void say_what_comes_next(const struct facts *facts, const struct outage *outage,
-                                const struct countdown *countdown, struct concern *concern) {
+static void say_what_comes_next(const struct facts *facts, struct concern *concern) {
+    const struct outage *outage = &concern->outlook->outage;
+    const struct next *next = &concern->outlook->next;
     const char *name = outage_service_name(facts, outage);
-    struct promise promise = promise_of_failover(facts, outage->service, countdown->to);
-    char next[CONCERN_TEXT_SIZE] = "";
-    countdown_say(facts->state, countdown, next);
-    concern_say(concern->text, "; the service %s", next);
+    struct promise promise = next->served;
+    char words[CONCERN_TEXT_SIZE] = "";
+    next_say(facts->state, next, words);
+    concern_say(concern->text, "; the service %s", words);
     concern_advise(concern, ADVICE(explain, name));
-    if (countdown->event == COUNTDOWN_ASKS) {
-        concern_say(concern->sentence, ". %s %s.", name, next);
-    } else if (countdown->event == COUNTDOWN_MOVES) {
-        concern_say(concern->sentence, ". %s %s", name, next);
+    if (next->action == NEXT_ASKS) {
+        concern_say(concern->sentence, ". %s %s.", name, words);
+    } else if (next->action == NEXT_MOVES) {
+        concern_say(concern->sentence, ". %s %s", name, words);
         if (outage->of_errors ||
             !outage_url_works(&facts->state->services[outage->service].outage)) {
             concern_say(concern->sentence, ", and serves all users in ");
@@ -224,7 +201,7 @@ static void say_what_comes_next(const struct facts *facts, const struct outage *
         concern_offer(concern, "To stop it", ADVICE(veto, name));
         concern->announces = true;
     } else {
-        concern_advise(concern, ADVICE(approve, name, region_name(facts->state, countdown->to)));
+        concern_advise(concern, ADVICE(approve, name, region_name(facts->state, next->to)));
         concern_say(concern->sentence, ". %s moves when you approve, and then serves all users in ",
                     name);
         promise.ms[PART_APPROVAL] = 0;
@@ -233,29 +210,28 @@ static void say_what_comes_next(const struct facts *facts, const struct outage *
     }
 }
 
-void concern_describe_outage(const struct facts *facts, const struct outage *outage,
-                             struct concern *concern) {
-    struct countdown countdown;
+void concern_describe_outage(const struct facts *facts, struct concern *concern) {
+    const struct outage *outage = &concern->outlook->outage;
+    const struct next *next = &concern->outlook->next;
     char details[CONCERN_TEXT_SIZE] = "", evidence[CONCERN_TEXT_SIZE] = "";
     begin_outage_texts(facts, outage, concern);
-    if (countdown_of_outage(facts, outage, &countdown)) {
-        say_what_comes_next(facts, outage, &countdown, concern);
+    if (outlook_counts_down(concern->outlook)) {
+        say_what_comes_next(facts, concern);
         /* The obstacle has just gone, as at the end of a veto. The leader is about to move the
          * service or to ask for approval, and each of those has its own alarm. */
         if (outage->stage == OUTAGE_BLOCKED && concern->page_after_ms == 0) {
             concern->page_after_ms = 2 * DECISION_MS;
         }
-        concern->outlook = OUTLOOK_COUNTDOWN + 2 * countdown.to + concern->announces;
-        concern->moves_wall_ms = facts->wall_ms + countdown.soonest_ms;
-        uint64_t window_ms = countdown_window_ms(facts->state, outage->service);
-        concern->is_imminent = concern->announces && countdown.soonest_ms <= IMMINENT_MS &&
-                               countdown.soonest_ms <= window_ms / 3;
+        concern->next_code = FIRST_COUNTDOWN_CODE + 2 * next->to + concern->announces;
+        concern->moves_wall_ms = facts->wall_ms + next->soonest_ms;
+        concern->is_imminent = concern->announces && next->soonest_ms <= IMMINENT_MS &&
+                               next->soonest_ms <= next->window_ms / 3;
         /* A page may be read minutes after it was sent. */
-        if (countdown.event == COUNTDOWN_MOVES && countdown.soonest_ms > 0) {
+        if (next->action == NEXT_MOVES && next->soonest_ms > 0) {
             concern_say(details, ". It can be stopped until %s", CLOCK_OF(concern->moves_wall_ms));
         }
     } else {
-        say_why_service_stays(facts, outage, concern, details);
+        say_why_service_stays(facts, concern, details);
     }
     concern_begin_page(concern);
     outage_say_evidence(facts, outage, evidence);
@@ -265,34 +241,33 @@ void concern_describe_outage(const struct facts *facts, const struct outage *out
 
 /* Returns true if the service has an outage whose stage is `stage`, and fills in the concern.
  * Returns false if a person has already rejected or vetoed the failover for that outage. */
-static bool outage_is_in_stage(const struct facts *facts, uint32_t service, enum outage_stage stage,
+static bool outage_is_in_stage(const struct facts *facts, enum outage_stage stage,
                                struct concern *concern) {
-    struct outage outage;
-    if (!find_pageable_outage(facts, service, &outage) || outage.stage != stage ||
-        outage_is_declined(facts, &outage)) {
+    const struct outage *outage = &concern->outlook->outage;
+    if (!has_pageable_outage(facts, concern->outlook) || outage->stage != stage ||
+        outage_is_declined(facts, outage)) {
         return false;
     }
-    concern_describe_outage(facts, &outage, concern);
+    concern_describe_outage(facts, concern);
     return true;
 }
 
 /* Whether the confirm window has begun anew for a region that was dead already, and will end in no
  * move. The alarm `blocked` must not end meanwhile. */
-static bool is_blocked_again(const struct facts *facts, uint32_t service) {
+static bool is_blocked_again(const struct facts *facts, const struct outlook *outlook) {
+    uint32_t service = outlook->service;
     const struct service *s = &facts->state->services[service];
     uint64_t confirm_ms = facts->state->spec.services[service].policy.confirm_ms;
-    struct outage outage;
-    struct countdown countdown;
     return s->suspect.open && s->outage.began_wall_ms + confirm_ms < s->suspect.since_wall_ms &&
            standing_of(facts->state, service, s->suspect.region) == STANDING_DEAD &&
-           outage_judge(facts, service, &outage) &&
-           !countdown_of_outage(facts, &outage, &countdown);
+           outlook->next.action == NEXT_STAYS && outlook->has_outage;
 }
 
 bool concern_blocked(const struct facts *facts, uint32_t service, struct concern *concern) {
-    return outage_is_in_stage(facts, service, OUTAGE_BLOCKED, concern) ||
-           (is_blocked_again(facts, service) &&
-            outage_is_in_stage(facts, service, OUTAGE_CONFIRMING, concern));
+    (void)service;
+    return outage_is_in_stage(facts, OUTAGE_BLOCKED, concern) ||
+           (is_blocked_again(facts, concern->outlook) &&
+            outage_is_in_stage(facts, OUTAGE_CONFIRMING, concern));
 }
 
 /* Returns how long an outage may last without a decision before people are paged. Within that time
@@ -316,14 +291,14 @@ static bool window_outlasts_confirm(const struct facts *facts, const struct outa
  * report a move, a request for approval, and a blocked move. That leaves, for example, an outage
  * that too few regions confirm, or one whose failover is overdue or was rejected by a person. */
 bool concern_down(const struct facts *facts, uint32_t service, struct concern *concern) {
-    struct outage outage;
-    if (!find_pageable_outage(facts, service, &outage)) {
+    const struct outage *outage = &concern->outlook->outage;
+    if (!has_pageable_outage(facts, concern->outlook)) {
         return false;
     }
-    concern->told_once = outage_is_declined(facts, &outage);
+    concern->told_once = outage_is_declined(facts, outage);
     concern->is_vetoed = outage_has_veto_after(facts, service, 0);
-    concern->hidden = !concern->told_once && outage.stage != OUTAGE_UNDECIDED;
-    if (concern->hidden && (outage.stage != OUTAGE_CONFIRMING || outage.down_nodes == 0)) {
+    concern->hidden = !concern->told_once && outage->stage != OUTAGE_UNDECIDED;
+    if (concern->hidden && (outage->stage != OUTAGE_CONFIRMING || outage->down_nodes == 0)) {
         return false;
     }
     /* While a confirm window is open, people aren't shown this concern, but the function must still
@@ -331,23 +306,24 @@ bool concern_down(const struct facts *facts, uint32_t service, struct concern *c
      * without a break. If the function returned false during each confirm window, that timer would
      * start again every time a window opens or the quorum returns. The alarm might then never be
      * sent. */
-    bool is_usual = concern->hidden && !window_outlasts_confirm(facts, &outage);
+    bool is_usual = concern->hidden && !window_outlasts_confirm(facts, outage);
     concern->page_after_ms = is_usual ? overdue_ms(facts, service) : DOWN_PAGE_AFTER_MS;
-    concern_describe_outage(facts, &outage, concern);
+    concern_describe_outage(facts, concern);
     concern->is_imminent = concern->is_imminent && !concern->hidden; /* `suspect` says that */
     return true;
 }
 
 bool concern_approval(const struct facts *facts, uint32_t service, struct concern *concern) {
-    return outage_is_in_stage(facts, service, OUTAGE_ASKS, concern);
+    (void)service;
+    return outage_is_in_stage(facts, OUTAGE_ASKS, concern);
 }
 
 /* Returns how long the alarm `suspect` waits after a confirm window has opened. */
-static uint32_t find_suspect_delay_ms(const struct facts *facts, const struct outage *outage) {
+static uint32_t find_suspect_delay_ms(const struct facts *facts, const struct outlook *outlook) {
+    const struct outage *outage = &outlook->outage;
     const struct state *state = facts->state;
     const struct spec_service *spec = &state->spec.services[outage->service];
-    uint32_t most_ms =
-        (uint32_t)(countdown_window_ms(state, outage->service) / COUNTDOWN_PAGE_DIVISOR);
+    uint32_t most_ms = (uint32_t)(outlook->next.window_ms / COUNTDOWN_PAGE_DIVISOR);
     if (outage->of_errors || standing_of(state, outage->service, outage->region) == STANDING_DEAD) {
         return 0;
     }
@@ -365,28 +341,28 @@ static uint32_t find_suspect_delay_ms(const struct facts *facts, const struct ou
 /* Whether the active region is suspected. The concern lasts, and its alarm stays open, for as long
  * as the confirm window is open. */
 bool concern_suspect(const struct facts *facts, uint32_t service, struct concern *concern) {
-    struct outage outage;
+    const struct outage *outage = &concern->outlook->outage;
     if (!facts->state->services[service].suspect.open ||
-        !find_pageable_outage(facts, service, &outage) || outage_is_declined(facts, &outage)) {
+        !has_pageable_outage(facts, concern->outlook) || outage_is_declined(facts, outage)) {
         return false;
     }
-    concern->hidden = outage.stage != OUTAGE_CONFIRMING || is_blocked_again(facts, service);
+    concern->hidden =
+        outage->stage != OUTAGE_CONFIRMING || is_blocked_again(facts, concern->outlook);
     /* A window that has long been over, as at the end of a veto, has no countdown to announce. */
     bool is_over =
-        outage.stage != OUTAGE_CONFIRMING &&
-        !is_recent(facts, outage.since_wall_ms,
+        outage->stage != OUTAGE_CONFIRMING &&
+        !is_recent(facts, outage->since_wall_ms,
                    facts->state->spec.services[service].policy.confirm_ms + 2 * DECISION_MS);
-    concern->page_after_ms = is_over ? UINT32_MAX : find_suspect_delay_ms(facts, &outage);
-    concern_describe_outage(facts, &outage, concern);
+    concern->page_after_ms = is_over ? UINT32_MAX : find_suspect_delay_ms(facts, concern->outlook);
+    concern_describe_outage(facts, concern);
     return true;
 }
 
 bool concern_observed(const struct facts *facts, uint32_t service, struct concern *concern) {
-    struct outage outage;
-    if (!is_observed(facts, service) || !outage_judge(facts, service, &outage)) {
+    if (!is_observed(facts, service) || !concern->outlook->has_outage) {
         return false;
     }
-    concern_describe_outage(facts, &outage, concern);
+    concern_describe_outage(facts, concern);
     return true;
 }
 
@@ -396,29 +372,29 @@ bool concern_observed(const struct facts *facts, uint32_t service, struct concer
 bool concern_move_soon(const struct facts *facts, uint32_t service, struct concern *concern) {
     const struct state *state = facts->state;
     const char *name = state->services[service].name;
-    struct held_move move;
-    if (!held_move_find(facts, service, &move) || move.end_ms == 0 ||
-        (move.last == NULL && move.to == NONE_INDEX) ||
-        move.end_ms > facts->wall_ms + state->spec.services[service].policy.confirm_ms ||
-        (move.end_ms < facts->wall_ms && facts_lacks_quorum(facts))) {
+    const struct held_move *move = &concern->outlook->held;
+    if (!concern->outlook->has_held || move->end_ms == 0 ||
+        (move->last == NULL && move->to == NONE_INDEX) ||
+        move->end_ms > facts->wall_ms + state->spec.services[service].policy.confirm_ms ||
+        (move->end_ms < facts->wall_ms && facts_lacks_quorum(facts))) {
         return false;
     }
     /* Only a pause stops an open move, so that move can't share its region's page. */
-    concern->region = move.is_open ? NONE_INDEX : move.from;
+    concern->region = move->is_open ? NONE_INDEX : move->from;
     concern->announces = true;
-    concern->moves_wall_ms = move.end_ms;
+    concern->moves_wall_ms = move->end_ms;
     concern_say(concern->text, "the %s end%s at %s. Then the service ",
-                move.last == NULL ? "wait between moves" : override_kind_text(move.last->kind),
-                move.end_ms < facts->wall_ms ? "ed" : "s", CLOCK_OR_DATE_OF(facts, move.end_ms));
-    held_move_say(state, &move, concern->text);
+                move->last == NULL ? "wait between moves" : override_kind_text(move->last->kind),
+                move->end_ms < facts->wall_ms ? "ed" : "s", CLOCK_OR_DATE_OF(facts, move->end_ms));
+    held_move_say(state, move, concern->text);
     if (outage_url_works(&state->services[service].outage)) {
         concern_say(concern->text, ", although the public URL works");
     } else if (state->services[service].ruling.may_have_unseen_writes) {
         concern_say(concern->text,
                     ", although %s's database may have taken writes that a failover loses",
-                    region_name(state, move.from));
+                    region_name(state, move->from));
     }
-    concern_advise(concern, move.is_open ? ADVICE(pause, name) : ADVICE(veto, name));
+    concern_advise(concern, move->is_open ? ADVICE(pause, name) : ADVICE(veto, name));
     concern_say(concern->sentence, "%s: ", name);
     concern_end_sentence(concern, concern->text, "To stop it");
     concern_begin_page(concern);

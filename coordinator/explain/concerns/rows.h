@@ -4,14 +4,15 @@
  * Each such function has the type concern_test, and examines one subject: a service, a run, an
  * override (a veto, pause or maintenance), a node, or the whole group. `index` is the subject's
  * position in its array in the state, or 0 for the group. The caller has already filled in the
- * concern with the values from the table. The function returns true if the subject has that concern
- * now, and writes the concern's text and command. It may also change the values from the table,
- * such as the alarm. */
+ * concern with the values from the table, and with its service's outlook. The function returns true
+ * if the subject has that concern now, and writes the concern's text and command. It may also
+ * change the values from the table, such as the alarm. */
 #ifndef EXPLAIN_CONCERNS_ROWS_H
 #define EXPLAIN_CONCERNS_ROWS_H
 
 #include "explain/concern.h"
 #include "explain/facts.h"
+#include "explain/outlook.h"
 
 typedef bool concern_test(const struct facts *facts, uint32_t index, struct concern *concern);
 
@@ -61,13 +62,5 @@ concern_test concern_run_waits, concern_run_failed, concern_run_late, concern_ru
 concern_test concern_backup_bad, concern_backup_unread;
 /* writes.c */
 concern_test concern_no_primary, concern_writes_fail, concern_apart;
-
-/* Whether the leader has read each of the service's DNS zones, and its replica set if that has a
- * fence, during the service's current epoch. */
-bool concern_targets_are_read(const struct facts *facts, uint32_t service);
-/* Whether this node can read all of the service's targets: its zones, its replica set and its
- * latch. False if the last reading of any of them failed, and on a node that doesn't lead, because
- * only the leader reads targets. A target that hasn't been read yet counts as readable. */
-bool concern_targets_are_readable(const struct facts *facts, uint32_t service);
 
 #endif

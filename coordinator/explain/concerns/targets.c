@@ -14,12 +14,12 @@
 #include "explain/concern.h"
 #include "explain/databases.h"
 #include "explain/group.h"
-#include "explain/ready.h"
 #include "explain/strayed.h"
 #include "explain/target_advice.h"
 #include "explain/dns.h"
 #include "explain/words.h"
 #include "explain/open_facts.h"
+#include "explain/target_readings.h"
 
 /* A zone's name servers must answer with the wrong region for this long before the alarm is sent.
  * Their answers depend on the DNS provider's health checks, and those checks may need this long to
@@ -31,42 +31,6 @@
  * from the step's old finding, because a person may have corrected the record. */
 #define SKIPPED_TOLD_MS 300000
 #define UNWATCHED_PAGE_AFTER_MS 45000
-
-/* The leader's last reading of a target. `zone` is the zone's ID, NULL for the replica set, or
- * LATCH_NAME. */
-struct reading {
-    const char *zone;
-    struct target_facts target;
-};
-
-/* Finds the service's first target whose last reading has this result, such as TARGET_FOREIGN. The
- * zones come first, then the replica set if it has a fence, and then the latch if `with_latch` is
- * true. On a follower, every reading has the result TARGET_NOT_READ. */
-static bool find_reading(const struct facts *facts, uint32_t service, unsigned result,
-                         bool with_latch, struct reading *ret) {
-    const struct spec_service *spec = &facts->state->spec.services[service];
-    uint32_t count = spec->zone_count + spec_writes_config(&spec->mongo);
-    for (uint32_t i = 0; i < count + (with_latch && spec_has_latch(spec)); i++) {
-        ret->zone = i < spec->zone_count ? spec->zones[i].id : i < count ? NULL : LATCH_NAME;
-        ret->target = facts_read_target(facts, service, ret->zone);
-        if (ret->target.result == result) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool concern_targets_are_read(const struct facts *facts, uint32_t service) {
-    struct reading unread;
-    return readings_are_leaders(facts->readings) &&
-           !find_reading(facts, service, TARGET_NOT_READ, false, &unread);
-}
-
-bool concern_targets_are_readable(const struct facts *facts, uint32_t service) {
-    struct reading failed;
-    return readings_are_leaders(facts->readings) &&
-           !find_reading(facts, service, TARGET_UNREADABLE, true, &failed);
-}
 
 /* If the spec has `foreign_change: repair`, people expect Noctua to correct DNS records that point
  * to the wrong region. If Noctua won't do so for this target, the function appends the reason to
@@ -194,20 +158,20 @@ bool concern_unsigned_records(const struct facts *facts, uint32_t service,
     return has_changed_records;
 }
 
-static bool is_of_zone(const struct reading *reading) {
+static bool is_of_zone(const struct found_target *reading) {
     return reading->zone != NULL && !text_equal(reading->zone, LATCH_NAME);
 }
 
 static void describe_target(const struct facts *facts, uint32_t service,
-                            const struct reading *reading, struct concern *concern) {
+                            const struct found_target *reading, struct concern *concern) {
     concern_say(concern->text, "%s%s: ", is_of_zone(reading) ? "zone " : "",
                 reading->zone == NULL ? "replica set" : reading->zone);
     concern_advise_on_target(facts, service, &reading->target, concern);
 }
 
 bool concern_foreign_change(const struct facts *facts, uint32_t service, struct concern *concern) {
-    struct reading found;
-    if (!find_reading(facts, service, TARGET_FOREIGN, true, &found)) {
+    struct found_target found;
+    if (!targets_find_result(facts, service, TARGET_FOREIGN, true, &found)) {
         return false;
     }
     /* Don't show this concern if the zone's records point to another region, or if its fence names
@@ -220,8 +184,8 @@ bool concern_foreign_change(const struct facts *facts, uint32_t service, struct 
 }
 
 bool concern_immovable(const struct facts *facts, uint32_t service, struct concern *concern) {
-    struct reading found;
-    if (!find_reading(facts, service, TARGET_IMMOVABLE, false, &found)) {
+    struct found_target found;
+    if (!targets_find_result(facts, service, TARGET_IMMOVABLE, false, &found)) {
         return false;
     }
     describe_target(facts, service, &found, concern);
@@ -311,13 +275,11 @@ bool concern_unprepared(const struct facts *facts, uint32_t service, struct conc
     return true;
 }
 
-/* Whether a failover of the service would fail now, as `noctuactl ready` judges it. The result is
- * false until the leader has read the service's targets, because before that `ready` fails even if
- * nothing is wrong. The leader reads them within seconds of its election and of each move. */
+/* Whether `noctuactl ready` fails for the service. */
 bool concern_not_ready(const struct facts *facts, uint32_t service, struct concern *concern) {
-    char why[REASON_SIZE];
-    if (facts->policy == NULL || !document_should_be_ready(facts, service) ||
-        !concern_targets_are_read(facts, service) || document_is_ready(facts, service, why)) {
+    const struct readiness *readiness = &concern->outlook->readiness;
+    const char *why = readiness->faults;
+    if (why[0] == '\0') {
         return false;
     }
     concern->page_after_ms = facts->page_after.not_ready_ms;
@@ -329,9 +291,16 @@ bool concern_not_ready(const struct facts *facts, uint32_t service, struct conce
             dead += outage_looks_down(facts, service, r) && !capacity_is_cold(state, service, r);
         }
     }
+    concern_say(concern->sentence, "%s %s.", state->services[service].name,
+                readiness->verdict == READINESS_LACKS_LATCH
+                    ? "could be moved, but its latch is not ready"
+                    : "could not be moved if its active region died now");
     /* Without a living standby, the other rows of `ready` that fail don't matter. */
     if (standbys > 0 && dead == standbys) {
         concern_say(concern->text, "a failover would not work now, because no standby is up");
+    } else if (readiness->verdict == READINESS_LACKS_LATCH) {
+        concern_say(concern->text,
+                    "a failover would work only while Route 53 takes changes (failing: %s)", why);
     } else {
         concern_say(concern->text, "a failover would not work now (failing: %s)", why);
     }

@@ -13,9 +13,7 @@
 #include "core/pending.h"
 #include "explain/checks.h"
 #include "explain/concern.h"
-#include "explain/course.h"
 #include "explain/databases.h"
-#include "explain/held_move.h"
 #include "explain/open_facts.h"
 #include "explain/past.h"
 #include "explain/target_advice.h"
@@ -23,6 +21,7 @@
 #include "explain/words.h"
 #include "explain/ending.h"
 #include "explain/outage.h"
+#include "explain/outlook_words.h"
 
 /* A gate must block the undo or redirection of a move for this long before the alarm is sent. The
  * wait is needed because an election in the replica set makes a gate fail for a moment. */
@@ -36,12 +35,11 @@
 /* --- a move that waits --- */
 
 /* Returns a few words on what ends the wait, for the start of a page. */
-static const char *name_outlook(const struct facts *facts, uint32_t service,
-                                const struct course *course) {
-    const struct service *s = &facts->state->services[service];
-    const struct run *run = state_find_before_switch(facts->state, service);
-    struct held_move held;
-    bool needs_nobody = held_move_find(facts, service, &held) && held.end_ms != UINT64_MAX;
+static const char *name_outlook(const struct facts *facts, const struct outlook *outlook) {
+    const struct service *s = &facts->state->services[outlook->service];
+    const struct run *run = state_find_before_switch(facts->state, outlook->service);
+    const struct course *course = &outlook->course;
+    bool needs_nobody = outlook->has_held && outlook->held.end_ms != UINT64_MAX;
     if (!needs_nobody || (run != NULL && run_waits_for_person(run))) {
         return "needs a person";
     }
@@ -49,33 +47,34 @@ static const char *name_outlook(const struct facts *facts, uint32_t service,
     return differs || course->turn_to != NONE_INDEX ? "may be given up" : "goes on when it can";
 }
 
-static void describe_wait(const struct facts *facts, uint32_t service, const struct course *course,
-                          struct concern *concern) {
+static void describe_wait(const struct facts *facts, uint32_t service, struct concern *concern) {
+    const struct course *course = &concern->outlook->course;
     const struct service *s = &facts->state->services[service];
     const struct execution *execution = &s->execution;
     const char *to = region_name(facts->state, execution->to);
     const char *back = execution->turn == TURN_UNDO ? "back " : "";
     char words[CONCERN_TEXT_SIZE] = "";
-    course_say(course, words);
+    struct course_words described;
+    (void)outlook_describe_course(facts, concern->outlook, &described);
+    course_say(&described, words);
     /* A region's page about approvals names `approve --from`, so it must have that region. */
     uint32_t from = concern->alarm == ALARM_APPROVAL_WANTED ? course->turn_from : execution->from;
     concern->region = execution->kind == EXECUTION_FAILOVER ? from : NONE_INDEX;
     concern->news = s->ruling.is_lost; /* the users' region has died meanwhile */
-    concern_advise(concern, course->command);
+    concern_advise(concern, described.command);
     concern_say(concern->text, "the move %sto %s waits: %s", back, to, words);
     concern_say(concern->page, "%s: the move %sto %s waits, and %s: %s", s->name, back, to,
-                name_outlook(facts, service, course), words);
+                name_outlook(facts, concern->outlook), words);
     concern_say(concern->sentence, "The move of %s %sto %s waits: ", s->name, back, to);
-    concern_end_sentence(concern, words, course->purpose);
+    concern_end_sentence(concern, words, described.purpose);
 }
 
 static bool move_waits_for(const struct facts *facts, uint32_t service, enum course_wait wait,
                            struct concern *concern) {
-    struct course course;
-    if (!course_judge(facts, service, &course) || course.wait != wait) {
+    if (!concern->outlook->has_course || concern->outlook->course.wait != wait) {
         return false;
     }
-    describe_wait(facts, service, &course, concern);
+    describe_wait(facts, service, concern);
     return true;
 }
 
@@ -103,21 +102,21 @@ bool concern_turn_approval(const struct facts *facts, uint32_t service, struct c
 static bool move_waits(const struct facts *facts, uint32_t service, bool has_switched,
                        struct concern *concern) {
     uint64_t stalled_ms = facts->waiting[service].stalled_ms;
-    struct course course;
-    if (!course_judge(facts, service, &course) || course.has_switched != has_switched) {
+    const struct course *course = &concern->outlook->course;
+    if (!concern->outlook->has_course || course->has_switched != has_switched) {
         return false;
     }
-    struct concern step_concern = {0};
+    struct concern step_concern = {.outlook = concern->outlook};
     bool is_on_time = stalled_ms < COURSE_STALLED_MS || databases_await_aws(facts, service);
-    if (!course_is_held(&course) &&
+    if (!course_is_held(course) &&
         (is_on_time || concern_step_waits(facts, service, &step_concern))) {
         return false;
     }
     /* If the undo or redirection of the move is blocked by a gate or needs an approval, don't show
      * this concern. Another concern (BLOCKED or WAITS FOR APPROVAL) already shows the same text. */
-    concern->hidden = course.wait >= COURSE_GATE;
-    concern->since_wall_ms = course_is_held(&course) ? 0 : facts->wall_ms - stalled_ms;
-    describe_wait(facts, service, &course, concern);
+    concern->hidden = course->wait >= COURSE_GATE;
+    concern->since_wall_ms = course_is_held(course) ? 0 : facts->wall_ms - stalled_ms;
+    describe_wait(facts, service, concern);
     return true;
 }
 
@@ -184,7 +183,7 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     struct ending ending = find_recent_turn(facts, s->name);
-    struct course course;
+    struct course_words course;
     if (ending.kind != kind || !service_is_managed(s)) {
         return false;
     }
@@ -194,7 +193,7 @@ static bool was_given_up(const struct facts *facts, uint32_t service, enum move_
     ending_say(&ending, concern->text);
     say_failed_run(facts, ending.move, concern->text);
     uint64_t last_epoch = ending.move->epoch + (kind != ENDING_ENDED); /* with its replacement */
-    if (course_judge(facts, service, &course)) {
+    if (outlook_describe_course(facts, concern->outlook, &course)) {
         /* The old failure would read as the cause of a later move that goes well. */
         concern->hidden = s->execution.epoch > last_epoch && !s->execution.automatic;
         concern_say(concern->text, ". Epoch %" PRIu64 " is under way: ", s->execution.epoch);
@@ -249,7 +248,9 @@ static void advise_move_to_active(const struct facts *facts, uint32_t service,
     const struct service *s = &facts->state->services[service];
     if (concern_move_would_pass(facts, service, EXECUTION_SWITCHOVER, s->active)) {
         concern_advise(concern, ADVICE(switchover, s->name, region_name(facts->state, s->active)));
-    } else if (!outage_find_failover(facts, service, s->active, concern->command)) {
+    } else if (!advised_move_write(facts->state, service,
+                                   advise_failover_to(facts, service, s->active),
+                                   concern->command)) {
         concern_advise(concern, ADVICE(explain, s->name));
     }
 }

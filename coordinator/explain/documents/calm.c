@@ -12,19 +12,20 @@
 #include "explain/operation.h"
 #include "explain/outage.h"
 #include "explain/words.h"
+#include "explain/observers.h"
+#include "explain/checks.h"
 
 /* Half of the rate at which the alarm `errors` fires by default. A few lost probes are normal. */
 #define REMARKABLE_ERRORS_PERCENT 10
 
 /* The argument of the remark_on_ functions, each of which checks one service for a minor problem
- * that the summary of `status` should mention. It identifies the service, and has the results that
- * `status` has already computed for it. */
+ * that the summary of `status` should mention. */
 struct subject {
     const struct facts *facts;
     uint32_t service;
     const struct service *s;
     const char *active;
-    const json_t *row; /* the service's row of `status` */
+    const struct outlook *outlook;
 };
 
 /* A function that checks the service for one kind of minor problem. If the service has that
@@ -64,10 +65,10 @@ static bool remark_on_silent_nodes(const struct subject *subject, struct concern
                     __builtin_popcount(silent) == 1 ? "is" : "are");
         if (quorum.seen < quorum.need) {
             concern_say(calm->sentence, "so the group is losing its quorum");
-        } else if (outage_least_spare_observers(subject->facts, false) < 0) {
+        } else if (observers_least_spare(subject->facts, false) < 0) {
             concern_say(calm->sentence,
                         "so no failover%s would start by itself; your commands still work",
-                        outage_scope_of_missing_votes(subject->facts, false, scope));
+                        observers_scope_of_missing_votes(subject->facts, false, scope));
         } else {
             concern_say(calm->sentence, "but the group has a quorum");
         }
@@ -79,11 +80,12 @@ static bool remark_on_silent_nodes(const struct subject *subject, struct concern
 static bool remark_on_unwell_region(const struct subject *subject, struct concern *calm) {
     const struct state *state = subject->facts->state;
     const char *name = subject->s->name;
-    const char *verdict = json_member_text(subject->row, "verdict");
+    struct votes votes;
     if (!service_is_managed(subject->s)) {
         return false;
     }
-    if (text_equal(verdict, opinion_text(OPINION_DEGRADED))) {
+    outage_count_votes(subject->facts, subject->service, subject->s->active, &votes);
+    if (votes_verdict(&votes) == OPINION_DEGRADED) {
         concern_say(calm->sentence, "%s serves from %s, but a check fails there", name,
                     subject->active);
     }
@@ -103,7 +105,7 @@ static bool remark_on_unwell_region(const struct subject *subject, struct concer
 
 /* The web page shows every error rate, and must not say "All is well" beside a high one. */
 static bool remark_on_errors(const struct subject *subject, struct concern *calm) {
-    const json_t *rates = json_object_get(subject->row, "errors");
+    json_t *rates = document_errors(subject->facts, subject->service);
     for (size_t i = 0; i < json_array_size(rates) && service_is_managed(subject->s); i++) {
         const json_t *rate = json_array_get(rates, i);
         json_int_t percent = json_integer_value(json_object_get(rate, "percent"));
@@ -114,18 +116,20 @@ static bool remark_on_errors(const struct subject *subject, struct concern *calm
                         subject->s->name, subject->active, percent,
                         json_member_text(rate, "region"));
             concern_offer(calm, "The checks", ADVICE(status, subject->s->name));
-            return true;
+            break;
         }
     }
-    return false;
+    json_decref(rates);
+    return calm->sentence[0] != '\0';
 }
 
 /* Writes a remark and returns true if something would keep the service from failing over
  * automatically. The mode `observe` doesn't count, because a person has chosen that mode on
  * purpose. */
 static bool remark_on_obstacle(const struct subject *subject, struct concern *calm) {
-    const char *obstacle = json_member_text(json_object_get(subject->row, "next"), "obstacle");
-    if (!service_is_managed(subject->s) || obstacle[0] == '\0' || text_equal(obstacle, "observe")) {
+    const struct next *next = &subject->outlook->next;
+    if (!service_is_managed(subject->s) || next->action != NEXT_STAYS ||
+        next_has_obstacle(next, OBSTACLE_OBSERVE)) {
         return false;
     }
     concern_say(calm->sentence, "%s serves from %s, but would not fail over by itself now",
@@ -136,7 +140,8 @@ static bool remark_on_obstacle(const struct subject *subject, struct concern *ca
 
 /* Describes in calm->sentence the most important minor problem of any service, such as an open
  * operation or a silent node. Returns false if there is no such problem. */
-static bool find_remark(const struct facts *facts, const json_t *rows, struct concern *calm) {
+static bool find_remark(const struct facts *facts, const struct outlook *outlooks,
+                        struct concern *calm) {
     static remark *const remarks[] = {remark_on_open_operation, remark_on_debt,
                                       remark_on_silent_nodes,   remark_on_unwell_region,
                                       remark_on_obstacle,       remark_on_errors};
@@ -145,7 +150,7 @@ static bool find_remark(const struct facts *facts, const json_t *rows, struct co
         for (uint32_t service = 0; service < state->spec.service_count; service++) {
             const struct service *s = &state->services[service];
             const struct subject subject = {facts, service, s, region_name(state, s->active),
-                                            json_array_get(rows, service)};
+                                            &outlooks[service]};
             if (remarks[i](&subject, calm)) {
                 return true;
             }
@@ -154,11 +159,12 @@ static bool find_remark(const struct facts *facts, const json_t *rows, struct co
     return false;
 }
 
-bool document_say_calm(const struct facts *facts, const json_t *rows, struct concern *calm) {
+bool document_say_calm(const struct facts *facts, const struct outlook *outlooks,
+                       struct concern *calm) {
     const struct state *state = facts->state;
     uint32_t total = state->spec.service_count;
     uint32_t managed = 0;
-    if (find_remark(facts, rows, calm)) {
+    if (find_remark(facts, outlooks, calm)) {
         return true;
     }
     for (uint32_t s = 0; s < total; s++) {

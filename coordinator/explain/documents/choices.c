@@ -9,9 +9,7 @@
 #include "core/pending.h"
 #include "core/standing.h"
 #include "explain/concerns.h"
-#include "explain/course.h"
 #include "explain/ending.h"
-#include "explain/decision.h"
 #include "explain/group.h"
 #include "explain/operation.h"
 #include "explain/replica_set.h"
@@ -19,18 +17,22 @@
 #include "explain/strayed.h"
 #include "explain/waiting_steps.h"
 #include "explain/words.h"
+#include "explain/outlook_words.h"
 #include "sections.h"
 
 /* Noctua may want to undo or redirect the open move, but be blocked by the service's mode, a veto
  * or maintenance. This function then adds to `choices` the command that lets Noctua go ahead. It
  * adds nothing for a pause, because choices_of_open already offers `noctuactl resume`. */
-static void offer_turn(const struct story *story, const struct course *course, json_t *choices) {
+static void offer_turn(const struct story *story, json_t *choices) {
+    const struct course *course = &story->outlook.course;
+    struct course_words words;
+    (void)outlook_describe_course(story->facts, &story->outlook, &words);
     bool undoes = course->turn_to == story->facts->state->services[story->service].active;
     if ((course->turn_gate == GATE_MODE && !course->is_doubtful) ||
         course->turn_gate == GATE_VETOED || course->turn_gate == GATE_TARGET_MAINTENANCE) {
         document_offer(choices,
                        undoes ? "let Noctua undo the move" : "let Noctua redirect the move",
-                       course->command);
+                       words.command);
     }
     if (course->turn_gate == GATE_MODE) {
         document_offer(choices, "keep waiting for the new region",
@@ -43,7 +45,7 @@ static void offer_turn(const struct story *story, const struct course *course, j
  * or if both the active region and `to` look down. */
 static bool offer_failover(const struct story *story, uint32_t to, const char *words,
                            json_t *choices) {
-    if (story->is_down && outage_looks_down(story->facts, story->service, to)) {
+    if (story->outlook.has_outage && outage_looks_down(story->facts, story->service, to)) {
         return false; /* don't move from one dead region to another */
     }
     if (outage_looks_down(story->facts, story->service, to)) {
@@ -63,20 +65,20 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     const struct state *state = story->facts->state;
     const struct execution *execution = &state->services[story->service].execution;
     const char *name = state->services[story->service].name;
-    struct course course;
-    bool is_move = course_judge(story->facts, story->service, &course);
-    bool is_down = is_move && course.reason == REASON_DOWN; /* no released step would help */
-    struct decision decision;
-    bool has_decision = decision_find(story->facts, story->service, &decision);
-    if (has_decision && decision.kind == DECISION_WAY_BACK) {
+    const struct course *course = &story->outlook.course;
+    bool is_move = story->outlook.has_course;
+    bool is_down = is_move && course->reason == REASON_DOWN; /* no released step would help */
+    struct decision_words decision;
+    bool has_decision = outlook_describe_decision(story->facts, &story->outlook, &decision);
+    if (has_decision && story->outlook.decision.kind == DECISION_WAY_BACK) {
         document_offer(choices, decision.purpose, decision.command);
     }
-    if (is_move && course.wait >= COURSE_GATE) {
-        offer_turn(story, &course, choices);
+    if (is_move && course->wait >= COURSE_GATE) {
+        offer_turn(story, choices);
     }
     /* Under a pause, neither waiting nor giving up a step or the runbook lets the move go on. */
     const struct override *pause = state_override(state, OVERRIDE_PAUSE, name, NULL);
-    bool is_paused = is_move && course.wait == COURSE_PAUSE;
+    bool is_paused = is_move && course->wait == COURSE_PAUSE;
     if ((execution->skipped_gates & GATE_BIT(GATE_PAUSED)) == 0 &&
         execution->phase != EXECUTION_CANCELLING) {
         document_offer_end(choices, "let the move go on", pause);
@@ -88,7 +90,7 @@ static void choices_of_open(const struct story *story, json_t *choices) {
                       step_kinds[execution->steps[waiting->step].kind].target == TARGET_SET;
     bool is_stranded =
         is_move && !has_decision && move_is_persons_failover(execution) &&
-        (is_down || ((course.has_switched || awaits_set) &&
+        (is_down || ((course->has_switched || awaits_set) &&
                      move_users_region(&state->services[story->service]) == execution->from &&
                      waiting->for_ms >= STEP_LATE_MS)) &&
         execution->phase != EXECUTION_CANCELLING &&
@@ -102,7 +104,7 @@ static void choices_of_open(const struct story *story, json_t *choices) {
     if (!is_paused) {
         document_offer(choices, "wait", ADVICE(watch, name));
     }
-    if (has_decision && decision.kind != DECISION_WAY_BACK) {
+    if (has_decision && story->outlook.decision.kind != DECISION_WAY_BACK) {
         document_offer(choices, decision.purpose, decision.command);
     }
     const struct run *run = is_paused ? NULL : state_find_before_switch(state, story->service);
@@ -179,7 +181,8 @@ static void offer_failovers(const struct story *story, json_t *choices) {
                offer_failover(story, spec->targets[i], "", choices)) ||
               any;
     }
-    if (!any && story->is_down && outage_is_everywhere(story->facts, &story->outage)) {
+    if (!any && story->outlook.has_outage &&
+        outage_is_everywhere(story->facts, &story->outlook.outage)) {
         document_offer(
             choices,
             "every region of the service looks down, so no move helps. If users are served, "
@@ -191,14 +194,20 @@ static void offer_failovers(const struct story *story, json_t *choices) {
     }
 }
 
+static bool write_switchover(const struct story *story, uint32_t to,
+                             char command[CONCERN_TEXT_SIZE]) {
+    return advised_move_write(story->facts->state, story->service,
+                              advise_switchover_to(story->facts, story->service, to), command);
+}
+
 /* Adds a switchover to each region to which one is possible. A region that answers isn't left by a
  * person's failover, because that move goes on even if its runbook fails or DNS can't follow. */
 static void offer_switchovers(const struct story *story, json_t *choices) {
     const struct spec *spec = &story->facts->state->spec;
     for (uint32_t r = 0; r < spec->region_count; r++) {
         char command[CONCERN_TEXT_SIZE];
-        if (r != story->outage.region && spec_may_serve(spec, story->service, r) &&
-            outage_find_switchover(story->facts, story->service, r, command)) {
+        if (r != story->outlook.outage.region && spec_may_serve(spec, story->service, r) &&
+            write_switchover(story, r, command)) {
             document_offer(choices, "", command);
         }
     }
@@ -241,9 +250,8 @@ static void choices_of_half_moved(const struct story *story, json_t *choices) {
         /* A switchover loses no write, but its runbook needs both regions and their databases.
          * Only the gates of the way out of the active region check both. */
         struct way *out = to != s->active ? &onward : &back, *stay = out == &back ? &onward : &back;
-        out->is_planned = outage_find_switchover(facts, story->service, out->to, out->command);
-        stay->is_planned = out->is_planned &&
-                           outage_find_switchover(facts, story->service, stay->to, stay->command);
+        out->is_planned = write_switchover(story, out->to, out->command);
+        stay->is_planned = out->is_planned && write_switchover(story, stay->to, stay->command);
         /* A lease keeps writers from the new region until the switch. */
         onward.may_lose = to != s->active;
         back.may_lose =
@@ -254,19 +262,6 @@ static void choices_of_half_moved(const struct story *story, json_t *choices) {
                           ending_suggests_return(facts->state, story->service);
     offer_way(story, is_back_better ? &back : &onward, choices);
     offer_way(story, is_back_better ? &onward : &back, choices);
-}
-
-/* Returns whether "wait" is useful advice. It is useful if Noctua may still move the service, or
- * ask for approval of the move, without a person doing anything first. */
-static bool is_worth_waiting(const struct story *story) {
-    const struct state *state = story->facts->state;
-    const struct service *s = &state->services[story->service];
-    const struct override *veto = state_override(state, OVERRIDE_VETO, s->name, NULL);
-    const struct override *pause = state_override(state, OVERRIDE_PAUSE, s->name, NULL);
-    bool is_held = s->suspect.rejected || state->halted || (veto != NULL && veto->until_ms == 0) ||
-                   (pause != NULL && pause->until_ms == 0);
-    return !is_held && state->spec.services[story->service].mode != MODE_OBSERVE &&
-           story->outage.stage != OUTAGE_ASKS && !decision_is_needed(story->facts, story->service);
 }
 
 /* Adds to `choices` what a person can do while the confirm window is open: wait, veto the move, end
@@ -283,7 +278,7 @@ static void choices_of_window(const struct story *story, json_t *choices) {
         maintenance = state_override(state, OVERRIDE_MAINTENANCE, s->name, region_name(state, to));
         document_offer_end(choices, "if the standby may take the service", maintenance);
     }
-    if (maintenance == NULL && is_worth_waiting(story)) {
+    if (maintenance == NULL && story->outlook.is_worth_waiting) {
         document_append(choices, document_text("wait"));
         if (veto == NULL) {
             document_offer(choices, "", ADVICE(veto, s->name));
@@ -373,10 +368,10 @@ json_t *story_choices(const struct story *story) {
         return choices;
     }
     /* Errors make single nodes see the region down now and then. That calls for no failover. */
-    bool only_has_errors = story->outage.up_nodes != 0 &&
-                           votes_verdict(&story->outage.votes) != OPINION_DOWN &&
+    bool only_has_errors = story->outlook.outage.up_nodes != 0 &&
+                           votes_verdict(&story->outlook.outage.votes) != OPINION_DOWN &&
                            errors_are_seen(state, story->service, s->active);
-    bool wants_move = s->suspect.open || (story->is_down && !only_has_errors);
+    bool wants_move = s->suspect.open || (story->outlook.has_outage && !only_has_errors);
     if (story->asked == NULL &&
         document_append_choices_after_force(story->facts, story->service, choices)) {
         return choices;
@@ -395,11 +390,11 @@ json_t *story_choices(const struct story *story) {
     }
     if (s->suspect.open) {
         choices_of_window(story, choices);
-    } else if (story->is_down) {
+    } else if (story->outlook.has_outage) {
         /* Noctua never suspects a region in maintenance, so no failover starts until it ends. */
         document_offer_end(choices, "end the maintenance",
                            state_override(state, OVERRIDE_MAINTENANCE, s->name,
-                                          region_name(state, story->outage.region)));
+                                          region_name(state, story->outlook.outage.region)));
     }
     if (state->halted) {
         document_offer(choices,
@@ -411,23 +406,25 @@ json_t *story_choices(const struct story *story) {
         (wants_move || story->asked == NULL) && execution_kind_moves(story->move->kind) &&
         document_append_set_choices(story->facts, story->move, !wants_move, choices);
     if (!wants_move && !has_set_choices && story->asked == NULL) {
-        concerns_of_service(story->facts, story->service, offer_help,
+        concerns_of_service(story->facts, &story->outlook, offer_help,
                             &(struct help){s->name, choices});
     }
     if (!wants_move || has_set_choices) {
         return choices;
     }
-    struct decision decision;
-    if (story->asked == NULL && decision_find(story->facts, story->service, &decision)) {
+    struct decision_words decision;
+    if (story->asked == NULL &&
+        outlook_describe_decision(story->facts, &story->outlook, &decision)) {
         document_append(choices, document_text(decision.why));
         document_offer(choices, decision.purpose, decision.command);
         return choices;
     }
-    char doubt[CONCERN_TEXT_SIZE] = "";
-    if (outage_say_doubt(story->facts, story->service, doubt)) {
+    if (story->outlook.doubt.kind != MOVE_DOUBT_NONE) {
+        char doubt[CONCERN_TEXT_SIZE] = "";
+        outlook_say_doubt(state, &story->outlook, doubt);
         document_append(choices, document_text(doubt));
     }
-    if (story->asked == NULL && story->is_down && story->outage.of_errors) {
+    if (story->asked == NULL && story->outlook.has_outage && story->outlook.outage.of_errors) {
         offer_switchovers(story, choices);
     } else {
         offer_failovers(story, choices);

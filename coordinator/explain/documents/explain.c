@@ -10,15 +10,14 @@
 
 #include "base/text.h"
 #include "core/adoption.h"
-#include "core/errors.h"
 #include "explain/checks.h"
 #include "explain/concerns.h"
-#include "explain/countdown.h"
 #include "explain/documents.h"
 #include "explain/ending.h"
 #include "explain/group.h"
 #include "explain/past.h"
 #include "explain/words.h"
+#include "explain/outlook_words.h"
 #include "sections.h"
 #include "story.h"
 
@@ -54,19 +53,20 @@ static void init_story(struct story *story, const struct facts *facts, uint32_t 
                        const struct move_preview *asked) {
     const struct service *s = &facts->state->services[service];
     *story = (struct story){.facts = facts, .service = service, .asked = asked};
-    story->is_held = preview_automatic_or_held(facts, service, &story->automatic);
+    outlook_judge(facts, service, &story->outlook);
+    outlook_add_forecast(facts, &story->outlook);
+    story->is_held = outlook_preview(facts, &story->outlook, &story->automatic);
     story->move = asked != NULL ? asked : &story->automatic;
     story->last = find_last_ending(facts->state, s->name);
     bool ended_last = story->last != NULL && story->last->kind != EVENT_UNSUSPECT;
-    story->is_down = outage_judge(facts, service, &story->outage);
     /* Decide whether to explain the last execution. During an outage, the outage is normally
      * explained instead. But a move may have been decided during this outage, and then have lapsed,
      * which means that it ended before any request was sent. In that case, explain the lapsed
      * move. */
     bool has_lapsed = ended_last && story->last->kind == EVENT_LAPSED &&
-                      story->last->index > story->outage.since_index;
-    bool has_errors = service_is_managed(s) && errors_are_seen(facts->state, service, s->active);
-    bool is_calm = !s->suspect.open && ((!story->is_down && !has_errors) || has_lapsed);
+                      story->last->index > story->outlook.outage.since_index;
+    bool has_errors = story->outlook.errors.are_seen;
+    bool is_calm = !s->suspect.open && ((!story->outlook.has_outage && !has_errors) || has_lapsed);
     story->of_execution =
         asked == NULL && (service_is_shown_moving(s) ||
                           (is_calm && ended_last && s->execution.phase != EXECUTION_NONE));
@@ -145,15 +145,14 @@ static json_t *ended_headline(const struct story *story) {
 }
 
 static json_t *window_headline(const struct story *story) {
-    struct countdown countdown;
     char words[CONCERN_TEXT_SIZE] = "";
-    if (story->is_down && countdown_of_outage(story->facts, &story->outage, &countdown)) {
-        countdown_say(story->facts->state, &countdown, words);
+    if (outlook_counts_down(&story->outlook)) {
+        next_say(story->facts->state, &story->outlook.next, words);
         return document_format("NOT MOVED YET: the service %s", words);
     }
     /* Without a destination, the gate target_healthy fails, whatever the standbys lack. */
-    if (story->is_down && story->automatic.to == NONE_INDEX &&
-        !outage_is_everywhere(story->facts, &story->outage)) {
+    if (story->outlook.has_outage && story->automatic.to == NONE_INDEX &&
+        !outage_is_everywhere(story->facts, &story->outlook.outage)) {
         return document_text("NOT MOVED: no region can take over");
     }
     return story->failing != 0 ? gates_headline(story, "NOT MOVED")
@@ -186,18 +185,18 @@ static json_t *headline(const struct story *story) {
     if (s->suspect.open) {
         return window_headline(story);
     }
-    if (story->is_down && !story->of_execution) {
+    if (story->outlook.has_outage && !story->of_execution) {
         char down[CONCERN_TEXT_SIZE] = "";
-        outage_say_down(story->facts, &story->outage, down);
+        outage_say_down(story->facts, &story->outlook.outage, down);
         return document_format("NOT MOVED: %s, but no countdown to a failover has begun", down);
     }
-    struct concern errors = {0};
+    struct concern errors = {.outlook = &story->outlook};
     if (concern_errors(story->facts, story->service, &errors)) {
         return document_format("NOT MOVED: %s", errors.text);
     }
     bool is_changed = false;
     if (s->execution.result == RESULT_DONE) {
-        concerns_of_service(story->facts, story->service, note_foreign_change, &is_changed);
+        concerns_of_service(story->facts, &story->outlook, note_foreign_change, &is_changed);
     }
     if (is_changed) {
         return document_text("NOT REPAIRED: somebody changed a record or a fence. Only the "
@@ -305,11 +304,11 @@ static json_t *sent_sentence(const struct story *story) {
 }
 
 static json_t *outage_line(const struct story *story) {
-    struct concern concern = {0};
-    if (!story->is_down) {
+    struct concern concern = {.outlook = &story->outlook};
+    if (!story->outlook.has_outage) {
         return NULL;
     }
-    concern_describe_outage(story->facts, &story->outage, &concern);
+    concern_describe_outage(story->facts, &concern);
     return document_text(concern.text);
 }
 
@@ -325,7 +324,7 @@ json_t *document_explain(const struct facts *facts, uint32_t service,
     json_t *unmade = json_array();
     document_append_unmade_checks(facts, service, true, unmade);
     document_set(object, "service", document_text(state->services[service].name));
-    document_set(object, "state", document_text(document_service_state(facts, service)));
+    document_set(object, "state", document_text(service_state_word(story.outlook.state)));
     document_set(object, "headline", headline(&story));
     document_set(object, "outage", outage_line(&story));
     document_set(object, "to", document_region(state, to));
@@ -343,7 +342,7 @@ json_t *document_explain(const struct facts *facts, uint32_t service,
     document_set(object, "cited", cited_of(&story));
     document_set_choices(object, story_choices(&story));
     document_set(object, "sent", sent_sentence(&story));
-    document_set(object, "execution", document_execution(facts, service));
+    document_set(object, "execution", document_execution_of(facts, &story.outlook));
     document_set(object, "plan", preview == NULL ? NULL : document_plan(facts, preview));
     document_set(object, "stale", document_bool(!facts->leads));
     document_set(object, "age_ms", document_known(facts_age_ms(facts)));

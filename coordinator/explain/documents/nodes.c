@@ -8,10 +8,10 @@
 #include "explain/documents.h"
 #include "explain/group.h"
 #include "explain/node_file.h"
-#include "explain/outage.h"
 #include "explain/past.h"
 #include "explain/reach.h"
 #include "explain/words.h"
+#include "explain/observers.h"
 
 #define DAMAGE_SHOWN_MS (UINT64_C(24) * 3600 * 1000)
 
@@ -144,8 +144,8 @@ static const char *why_automation_stopped(const struct facts *facts,
     if (document_clock_line(facts, clocks, sizeof clocks) == CLOCKS_DIFFER) {
         return "the nodes' clocks differ";
     }
-    (void)outage_scope_of_missing_votes(facts, false, scope);
-    return outage_least_spare_observers(facts, false) < 0 ? "too few regions vote" : NULL;
+    (void)observers_scope_of_missing_votes(facts, false, scope);
+    return observers_least_spare(facts, false) < 0 ? "too few regions vote" : NULL;
 }
 
 static json_t *quorum_sentence(const struct facts *facts, const struct quorum *votes) {
@@ -249,7 +249,7 @@ json_t *document_nodes(const struct facts *facts) {
     document_set(nodes, "sentence", quorum_sentence(facts, &votes));
     char scope[CONCERN_TEXT_SIZE];
     bool has_spare_node = votes.seen > votes.need && why_automation_stopped(facts, scope) == NULL;
-    document_set(nodes, "outlook", has_spare_node ? document_outlook(facts) : NULL);
+    document_set(nodes, "outlook", has_spare_node ? document_voting(facts) : NULL);
     document_set(nodes, "warnings", node_warnings(facts));
     return nodes;
 }

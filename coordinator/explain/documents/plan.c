@@ -187,13 +187,15 @@ static void set_served(json_t *object, const struct facts *facts,
     struct promise promise;
     bool moves = promise_of_plan(facts, preview, &promise);
     document_set(object, "served", moves ? promise_document(&promise) : NULL);
-    bool is_at_rest = !s->suspect.open && !service_is_shown_moving(s) && !s->half_moved;
-    bool may_fail_over =
-        moves && is_at_rest && document_would_fail_over(facts, preview->service, preview->to);
-    if (may_fail_over) {
-        promise = promise_of_failover(facts, preview->service, preview->to);
+    struct outlook outlook = {};
+    if (moves && !s->suspect.open && !service_is_shown_moving(s) && !s->half_moved) {
+        outlook_judge(facts, preview->service, &outlook);
+        outlook_add_forecast(facts, &outlook);
     }
-    document_set(object, "served_after_outage", may_fail_over ? promise_document(&promise) : NULL);
+    const struct next *next = &outlook.next;
+    bool fails_over = next->action == NEXT_MOVES && next->serves && next->to == preview->to;
+    document_set(object, "served_after_outage",
+                 fails_over ? promise_document(&next->served) : NULL);
 }
 
 json_t *document_plan(const struct facts *facts, const struct move_preview *preview) {

@@ -8,6 +8,7 @@
 
 #include "explain/concern.h"
 #include "explain/facts.h"
+#include "explain/outlook.h"
 #include "explain/preview.h"
 
 /* --- members.c and loss.c: the replica set --- */
@@ -52,11 +53,13 @@ json_t *document_rule_rows_of_move(const struct move *move);
 /* The rows that left a blocked failover no destination. */
 json_t *document_rule_rows_of_event(const struct event *event);
 
-/* --- status.c --- */
+/* --- service.c and status.c --- */
 
-/* Whether `status` predicts that the service would fail over to region `to` without a person, if
- * its active region died now. */
-bool document_would_fail_over(const struct facts *facts, uint32_t service, uint32_t to);
+/* Like document_execution, for a caller that has the service's outlook. */
+json_t *document_execution_of(const struct facts *facts, const struct outlook *outlook);
+
+/* Returns the name of the step that the execution is working on. */
+const char *document_current_step(const struct execution *execution);
 
 /* --- calm.c and failed_over.c: the parts of the summary that aren't concerns --- */
 
@@ -64,9 +67,10 @@ bool document_would_fail_over(const struct facts *facts, uint32_t service, uint3
  * Returns NULL for any other operation. */
 json_t *document_interruption(const struct facts *facts, const struct move_preview *preview);
 
-/* Writes calm->sentence, the summary of a group that has no concern. `rows` are the services' rows
- * of `status`. Returns true if the sentence tells of something that isn't well. */
-bool document_say_calm(const struct facts *facts, const json_t *rows, struct concern *calm);
+/* Writes calm->sentence, the summary of a group that has no concern. Returns true if the sentence
+ * tells of something that isn't well. */
+bool document_say_calm(const struct facts *facts, const struct outlook *outlooks,
+                       struct concern *calm);
 
 /* The sentences with which a summary opens: at most one for each region, and one more. */
 #define OPENING_SIZE ((REGION_MAX + 1) * CONCERN_TEXT_SIZE)
@@ -80,30 +84,20 @@ void document_say_failovers(const struct facts *facts, uint32_t only, char text[
  * NONE_INDEX. */
 uint32_t document_dead_region_left(const struct facts *facts, uint32_t service);
 
-/* --- by_region.c: many services in one outage --- */
-
-/* Completes a `status` that has its services, concerns and summary. Adds these keys:
- * - `approvals` [{region, command, services [{name, to, epoch, lag_ms}]}]: the failovers that wait
- *   for approval, by the region that they leave. `epoch` is the one that the move would get.
- * - in each concern, `alike`: the position of the concern that stands for all that say the same
- *   of a service. It is the first of them, or the one with the shortest countdown.
- * - in each concern, `command_for_all`: the approval or the veto for several services, or null.
- * If an outage has many services, replaces the summary by one that counts them. */
-void document_group_by_region(const struct facts *facts, json_t *status);
-
 /* --- summary.c: the concerns at the top of `noctuactl status` --- */
 
-/* Sets the keys `summary`, `level` and `concerns` in the JSON object `status`. */
-void document_summarize(const struct facts *facts, json_t *status);
+/* Sets the keys `summary`, `level`, `concerns` and `approvals` in the JSON object `status`. */
+void document_summarize(const struct facts *facts, const struct outlook *outlooks, json_t *status);
 
 /* Sets the keys `summary` and `level` in `object`, the JSON output about one service. Returns that
  * service's concerns as a JSON array of lines of text. */
-json_t *document_summarize_service(const struct facts *facts, uint32_t service, json_t *object);
+json_t *document_summarize_service(const struct facts *facts, const struct outlook *outlook,
+                                   json_t *object);
 
 /* Returns a sentence that says whether enough regions are able to vote, so that a failover could
  * start automatically. It also says how many of those regions could drop out before too few are
  * left. Returns NULL if Noctua manages no service, or if the group has no quorum. */
-json_t *document_outlook(const struct facts *facts);
+json_t *document_voting(const struct facts *facts);
 
 /* --- refusal.c --- */
 

@@ -13,7 +13,6 @@
 #include "explain/copies.h"
 #include "explain/dns.h"
 #include "explain/backups.h"
-#include "explain/countdown.h"
 #include "core/standing.h"
 #include "core/steady.h"
 #include "sections.h"
@@ -23,13 +22,13 @@
 #include "explain/preview.h"
 #include "explain/served.h"
 #include "core/capacity.h"
-#include "explain/course.h"
 #include "explain/ending.h"
 #include "explain/open_facts.h"
 #include "explain/operation.h"
 #include "explain/set_choices.h"
 #include "explain/tries.h"
 #include "explain/words.h"
+#include "explain/outlook_words.h"
 
 static json_t *opinions_row(const struct facts *facts, uint32_t service, uint32_t region) {
     const struct state *state = facts->state;
@@ -97,12 +96,9 @@ static json_t *regions_of(const struct facts *facts, uint32_t service) {
 
 /* Returns the earliest time at which the service moves by itself, by this node's wall clock.
  * Returns 0 if that isn't known, or if no failover is coming. */
-static uint64_t moves_at_ms(const struct facts *facts, uint32_t service) {
-    struct countdown countdown;
-    bool moves = countdown_of_service(facts, service, &countdown) &&
-                 countdown.event == COUNTDOWN_MOVES &&
-                 facts_confirming_ms(facts, service) != UINT64_MAX;
-    return moves ? facts->wall_ms + countdown.soonest_ms : 0;
+static uint64_t moves_at_ms(const struct facts *facts, const struct outlook *outlook) {
+    const struct next *next = &outlook->next;
+    return next->action == NEXT_MOVES && next->knows_time ? facts->wall_ms + next->soonest_ms : 0;
 }
 
 static const char *note_word(uint32_t note) {
@@ -110,8 +106,9 @@ static const char *note_word(uint32_t note) {
     return note < ARRAY_LENGTH(words) ? words[note] : "";
 }
 
-static json_t *suspect_object(const struct facts *facts, uint32_t service,
+static json_t *suspect_object(const struct facts *facts, const struct outlook *outlook,
                               const struct move_preview *preview) {
+    uint32_t service = outlook->service;
     const struct state *state = facts->state;
     const struct suspect *suspect = &state->services[service].suspect;
     if (!suspect->open) {
@@ -125,28 +122,26 @@ static json_t *suspect_object(const struct facts *facts, uint32_t service,
     uint64_t confirm_ms = steady_confirm_ms(state, service);
     document_set(object, "confirm_ms", document_number(confirm_ms));
     document_set(object, "moves_to", document_region(state, preview->to));
-    document_set(object, "moves_at", document_time(moves_at_ms(facts, service)));
+    document_set(object, "moves_at", document_time(moves_at_ms(facts, outlook)));
     document_set(object, "note", document_text(note_word(suspect->note)));
     document_set(object, "rejected", document_bool(suspect->rejected));
     document_set(object, "approved_by", document_text(suspect->approved_by));
     return object;
 }
 
-static json_t *window_sentence(const struct facts *facts, uint32_t service) {
-    const struct service *s = &facts->state->services[service];
-    struct outage outage;
-    struct countdown countdown;
+static json_t *window_sentence(const struct facts *facts, const struct outlook *outlook) {
+    const struct service *s = &facts->state->services[outlook->service];
     char words[CONCERN_TEXT_SIZE] = "";
-    if (!outage_judge(facts, service, &outage)) {
+    if (!outlook->has_outage) {
         return json_null();
     }
-    if (!countdown_of_outage(facts, &outage, &countdown)) {
-        (void)outage_say_why(facts, &outage, words);
+    if (!outlook_counts_down(outlook)) {
+        outlook_say_obstacles(facts, outlook, words);
         return document_format("The service stays in %s: %s.", region_name(facts->state, s->active),
                                words);
     }
-    countdown_say(facts->state, &countdown, words);
-    uint64_t at_ms = moves_at_ms(facts, service);
+    next_say(facts->state, &outlook->next, words);
+    uint64_t at_ms = moves_at_ms(facts, outlook);
     if (at_ms > facts->wall_ms) {
         concern_say(words, ". A veto must come before %s", CLOCK_OF(at_ms));
     }
@@ -173,7 +168,8 @@ static json_t *half_moved_sentence(const struct state *state, uint32_t service) 
                            s->epoch, to, region_name(state, execution->from), lease);
 }
 
-static json_t *service_sentence(const struct facts *facts, uint32_t service) {
+static json_t *service_sentence(const struct facts *facts, const struct outlook *outlook) {
+    uint32_t service = outlook->service;
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     const struct execution *execution = &s->execution;
@@ -213,7 +209,7 @@ static json_t *service_sentence(const struct facts *facts, uint32_t service) {
         return half_moved_sentence(state, service);
     }
     if (s->suspect.open) {
-        return window_sentence(facts, service);
+        return window_sentence(facts, outlook);
     }
     return json_null();
 }
@@ -318,6 +314,13 @@ static json_t *declared_dead(const struct mongo_view *view) {
 }
 
 json_t *document_execution(const struct facts *facts, uint32_t service) {
+    struct outlook outlook;
+    outlook_judge(facts, service, &outlook);
+    return document_execution_of(facts, &outlook);
+}
+
+json_t *document_execution_of(const struct facts *facts, const struct outlook *outlook) {
+    uint32_t service = outlook->service;
     const struct state *state = facts->state;
     const struct execution *execution = &state->services[service].execution;
     if (execution->phase == EXECUTION_NONE) {
@@ -335,7 +338,7 @@ json_t *document_execution(const struct facts *facts, uint32_t service) {
     struct ending ending = ending_of_epoch(state, state->services[service].name, execution->epoch);
     document_set(object, "ending", document_text(ending_word(ending.kind)));
     document_set(object, "turn", document_text(course_turn_word(execution->turn)));
-    document_set(object, "course", course_document(facts, service));
+    document_set(object, "course", course_document(facts, outlook));
     document_set(object, "open", document_bool(execution_is_open(execution)));
     document_set(object, "owes_fences", document_bool(execution_owes_fences(execution)));
     document_set(object, "only_raises", document_bool(capacity_only_continues(execution)));
@@ -391,6 +394,9 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     const struct spec_service *spec = &state->spec.services[service];
     const struct service *s = &state->services[service];
     struct move_preview preview;
+    struct outlook outlook;
+    outlook_judge(facts, service, &outlook);
+    outlook_add_forecast(facts, &outlook);
     preview_automatic(facts, service, &preview);
     json_t *targets = json_array();
     for (uint32_t i = 0; i < spec->target_count; i++) {
@@ -404,7 +410,7 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "mode", document_text(mode_text(spec->mode)));
     document_set(object, "home", document_region(state, spec->home));
     document_set(object, "targets", targets);
-    document_set(object, "state", document_text(document_service_state(facts, service)));
+    document_set(object, "state", document_text(service_state_word(outlook.state)));
     document_set(object, "half_moved", document_bool(s->half_moved));
     document_set(object, "stale", document_bool(!facts->leads));
     document_set(object, "age_ms", document_known(facts_age_ms(facts)));
@@ -419,14 +425,14 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "dns_answers", dns_document_answers(facts, service));
     document_set(object, "users", served_document(facts, service));
     document_set(object, "backups", document_append_backups(facts, service, json_array()));
-    document_set(object, "suspect", suspect_object(facts, service, &preview));
+    document_set(object, "suspect", suspect_object(facts, &outlook, &preview));
     document_set(object, "rule_rows", document_rule_rows(state, service));
-    document_set(object, "execution", document_execution(facts, service));
+    document_set(object, "execution", document_execution_of(facts, &outlook));
     document_set(object, "overrides", overrides_of(state, s->name));
     document_set(object, "debts", debts_of(s));
     document_set_choices(object, urgent_choices(facts, &preview));
-    document_set(object, "sentence", service_sentence(facts, service));
-    json_t *concerns = document_summarize_service(facts, service, object);
+    document_set(object, "sentence", service_sentence(facts, &outlook));
+    json_t *concerns = document_summarize_service(facts, &outlook, object);
     document_append_unmade_checks(facts, service, true, concerns);
     document_set(object, "concerns", concerns);
     return object;

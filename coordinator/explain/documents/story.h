@@ -5,7 +5,7 @@
 
 #include <jansson.h>
 
-#include "explain/outage.h"
+#include "explain/outlook.h"
 #include "explain/preview.h"
 
 struct story {
@@ -18,9 +18,7 @@ struct story {
     /* Points to one of the two previews above: to *asked if that pointer isn't NULL, and otherwise
      * to the member `automatic`. */
     const struct move_preview *move;
-    struct outage outage;
-    /* True if the active region is down or looks down, as outage_judge decides. */
-    bool is_down;
+    struct outlook outlook; /* with its forecast */
     /* True if Noctua would choose no standby for a failover, and at least one standby is refused
      * because of its replication lag or a maintenance. The member `automatic` then previews the
      * failover to that standby. */

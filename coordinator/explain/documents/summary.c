@@ -8,19 +8,25 @@
 
 #include "base/advice.h"
 #include "base/text.h"
+#include "by_region.h"
 #include "explain/concern.h"
 #include "explain/concerns.h"
-#include "explain/course.h"
 #include "explain/group.h"
 #include "explain/outage.h"
 #include "explain/users.h"
 #include "explain/words.h"
+#include "explain/observers.h"
+#include "explain/outlook_words.h"
 
 /* The summary at the top of `status` names at most this many services that need attention. */
 #define NAMED_MAX 3
 
 struct summary {
     const struct facts *facts;
+    /* The outlooks of the services that the summary is about: all, or one. */
+    const struct outlook *outlooks;
+    uint32_t outlook_count;
+    struct grouping *grouping; /* only for all services */
     json_t *rows;
     bool has_first;
     struct concern first; /* the most important concern so far */
@@ -102,6 +108,7 @@ static void add_concern_row(void *context, const struct concern *concern) {
     document_set(row, "alarm",
                  concern->alarm == ALARM_NONE ? NULL : document_text(alarm_word(concern->alarm)));
     document_set(row, "since_at", document_time(concern->since_wall_ms));
+    grouping_add(summary->grouping, concern, json_array_size(summary->rows), row);
     document_append(summary->rows, row);
 }
 
@@ -147,15 +154,14 @@ static void say_all_urgent(const struct summary *summary, char text[OPENING_SIZE
 }
 
 /* Appends "us-east-1 looks down. " for each region in which a service has an outage. */
-static void say_outages(const struct facts *facts, uint32_t only, char text[OPENING_SIZE]) {
+static void say_outages(const struct summary *summary, char text[OPENING_SIZE]) {
     bool is_said[REGION_MAX] = {false};
-    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
-        struct outage outage;
+    for (uint32_t i = 0; i < summary->outlook_count; i++) {
+        const struct outage *outage = &summary->outlooks[i].outage;
         char words[CONCERN_TEXT_SIZE] = "";
-        if ((only == NONE_INDEX || s == only) && outage_judge(facts, s, &outage) &&
-            !is_said[outage.region]) {
-            is_said[outage.region] = true;
-            outage_say_down(facts, &outage, words);
+        if (summary->outlooks[i].has_outage && !is_said[outage->region]) {
+            is_said[outage->region] = true;
+            outage_say_down(summary->facts, outage, words);
             (void)text_append(text, OPENING_SIZE, "%s. ", words);
         }
     }
@@ -170,19 +176,21 @@ static bool comes_before_failovers(const struct concern *concern) {
 }
 
 /* Says where the users are if the service has an open move. */
-static void say_open_move(const struct facts *facts, uint32_t service, char text[OPENING_SIZE]) {
-    struct course course;
-    if (service != NONE_INDEX && course_judge(facts, service, &course)) {
-        const struct service *s = &facts->state->services[service];
+static void say_open_move(const struct state *state, const struct outlook *outlook,
+                          char text[OPENING_SIZE]) {
+    if (outlook != NULL && outlook->has_course) {
+        const struct service *s = &state->services[outlook->service];
+        char users[CONCERN_TEXT_SIZE] = "";
+        course_say_users(state, outlook->service, users);
         (void)text_append(text, OPENING_SIZE, "The move of %s to %s has not ended. %s. ", s->name,
-                          region_name(facts->state, s->execution.to), course.users);
+                          region_name(state, s->execution.to), users);
     }
 }
 
 /* `only` is a service, or NONE_INDEX for all. */
 static void say_background(struct summary *summary, uint32_t only, char text[OPENING_SIZE]) {
     if (summary->has_first && summary->first.alarm == ALARM_NO_QUORUM) {
-        say_outages(summary->facts, only, text);
+        say_outages(summary, text);
         return;
     }
     if (!summary->has_first || !comes_before_failovers(&summary->first)) {
@@ -191,8 +199,7 @@ static void say_background(struct summary *summary, uint32_t only, char text[OPE
         if (text[0] != '\0' && summary->has_first && summary->first.is_expected_after_failover) {
             summary->first.sentence[0] = '\0';
         }
-        say_open_move(summary->facts, summary->has_first ? summary->first.service : NONE_INDEX,
-                      text);
+        say_open_move(summary->facts->state, summary->first.outlook, text);
     }
     say_all_urgent(summary, text);
 }
@@ -221,8 +228,8 @@ static json_t *summary_level(const struct summary *summary) {
     return summary->has_first ? document_text(concern_level_text(summary->first.level)) : NULL;
 }
 
-json_t *document_outlook(const struct facts *facts) {
-    int spare = outage_least_spare_observers(facts, false);
+json_t *document_voting(const struct facts *facts) {
+    int spare = observers_least_spare(facts, false);
     if (spare == INT_MAX || facts_lacks_quorum(facts)) {
         return NULL;
     }
@@ -230,7 +237,7 @@ json_t *document_outlook(const struct facts *facts) {
         char scope[CONCERN_TEXT_SIZE];
         return document_format(
             "Too few regions vote: until more do, each failover%s needs a person.",
-            outage_scope_of_missing_votes(facts, false, scope));
+            observers_scope_of_missing_votes(facts, false, scope));
     }
     if (spare == 0) {
         return document_text("If one more region stops voting, other than the active one, a "
@@ -240,27 +247,36 @@ json_t *document_outlook(const struct facts *facts) {
                            spare == 1 ? " stops" : "s stop");
 }
 
-void document_summarize(const struct facts *facts, json_t *status) {
-    struct summary summary = {.facts = facts, .rows = json_array()};
+void document_summarize(const struct facts *facts, const struct outlook *outlooks, json_t *status) {
+    struct grouping grouping;
+    grouping_init(&grouping, facts, outlooks);
+    struct summary summary = {.facts = facts,
+                              .outlooks = outlooks,
+                              .outlook_count = facts->state->spec.service_count,
+                              .grouping = &grouping,
+                              .rows = json_array()};
     char before[OPENING_SIZE] = "";
-    concerns_each(facts, add_concern_row, &summary);
+    concerns_of_outlooks(facts, outlooks, add_concern_row, &summary);
     say_opening(&summary, NONE_INDEX, before);
     if (!summary.has_first) {
         summary.first.level = CONCERN_KNOW;
-        summary.has_first =
-            document_say_calm(facts, json_object_get(status, "services"), &summary.first);
+        summary.has_first = document_say_calm(facts, outlooks, &summary.first);
     }
     end_opening(&summary, before);
     document_set(status, "summary", document_format("%s%s", before, summary.first.sentence));
     document_set(status, "summary_parts", sentence_parts(before, &summary.first));
     document_set(status, "level", summary_level(&summary));
     document_set(status, "concerns", summary.rows);
+    grouping_complete(&grouping, summary.first.level == CONCERN_NOW, status);
 }
 
-json_t *document_summarize_service(const struct facts *facts, uint32_t service, json_t *object) {
-    struct summary summary = {.facts = facts, .rows = json_array()};
+json_t *document_summarize_service(const struct facts *facts, const struct outlook *outlook,
+                                   json_t *object) {
+    uint32_t service = outlook->service;
+    struct summary summary = {
+        .facts = facts, .outlooks = outlook, .outlook_count = 1, .rows = json_array()};
     char before[OPENING_SIZE] = "";
-    concerns_of_service(facts, service, add_concern_line, &summary);
+    concerns_of_service(facts, outlook, add_concern_line, &summary);
     say_opening(&summary, service, before);
     if (summary.first.purpose != NULL && text_equal(summary.first.command, ADVICE(plan_shell))) {
         /* The group's concern leaves the choice of a service to the reader. */

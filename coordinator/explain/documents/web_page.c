@@ -256,13 +256,6 @@ static json_t *timeline_of(const struct state *state, const char *service) {
 
 /* --- the documents --- */
 
-/* Returns the words for the gate that would keep the service of this row from moving, or NULL. */
-static json_t *failing_gate_of(const json_t *row) {
-    const char *code = json_string_value(json_object_get(json_object_get(row, "next"), "obstacle"));
-    enum gate gate = code == NULL ? GATE_COUNT : gate_from_word(code);
-    return gate == GATE_COUNT ? NULL : document_text(gate_obstacle_text(gate));
-}
-
 static json_t *web_page_of_group(const struct facts *facts) {
     const struct state *state = facts->state;
     json_t *status = document_status(facts);
@@ -276,7 +269,6 @@ static json_t *web_page_of_group(const struct facts *facts) {
         const struct execution *execution = &state->services[s].execution;
         bool has_ended = execution->phase == EXECUTION_ENDED;
         json_t *row = json_array_get(services, s);
-        document_set(row, "failing_gate", failing_gate_of(row));
         document_set(row, "places", service_region_rows(facts, s));
         document_set(row, "ended_at", has_ended ? document_time(execution->end_wall_ms) : NULL);
         document_set(row, "operation", has_ended ? NULL : operation_of(facts, s));
@@ -309,7 +301,10 @@ static json_t *explanation_of(const struct facts *facts, uint32_t service) {
         return explanation;
     }
     struct move_preview next;
-    (void)preview_automatic_or_held(facts, service, &next);
+    struct outlook outlook;
+    outlook_judge(facts, service, &outlook);
+    outlook_add_forecast(facts, &outlook);
+    (void)outlook_preview(facts, &outlook, &next);
     document_set(explanation, "to", document_region(facts->state, next.to));
     document_set(explanation, "gates", document_gates(next.gates));
     document_set(explanation, "loss", document_loss(facts, &next));
@@ -357,9 +352,10 @@ uint64_t document_page_calm_index(const char *text) {
 
 bool document_page_misses_outage(const struct facts *facts, uint64_t calm_index) {
     const struct state *state = facts->state;
-    struct outage outage;
+    struct outlook outlook;
     for (uint32_t s = 0; calm_index < state->applied_index && s < state->spec.service_count; s++) {
-        if (outage_judge(facts, s, &outage)) {
+        outlook_judge(facts, s, &outlook);
+        if (outlook.has_outage) {
             return true;
         }
     }

@@ -86,17 +86,17 @@ struct quorum facts_quorum(const struct facts *facts, uint32_t without) {
     return count_voters(facts, without, facts_node_is_present);
 }
 
-/* A leader whose links are only reconnecting still has its quorum. So the voters are counted with
- * facts_node_is_seen, which on the leader accepts any node that has sent a recent report, even if
- * the link to that node is down. */
-bool facts_is_cut_off(const struct facts *facts) {
+enum quorum_state facts_quorum_state(const struct facts *facts) {
+    if (facts_age_ms(facts) > QUORUM_RECENT_MS) {
+        return QUORUM_LOST;
+    }
+    /* A leader whose links are only reconnecting still has its quorum. So on the leader, a voter
+     * counts if it has sent a recent report, even if the link to that node is down. */
     struct quorum quorum = count_voters(facts, NONE_INDEX, facts_node_is_seen);
-    return quorum.seen < quorum.need || facts_age_ms(facts) > QUORUM_RECENT_MS;
-}
-
-bool facts_lacks_quorum(const struct facts *facts) {
-    bool electing = !facts->leads && facts->leader_id == 0;
-    return electing || facts_is_cut_off(facts);
+    if (quorum.seen < quorum.need) {
+        return QUORUM_UNREACHED;
+    }
+    return !facts->leads && facts->leader_id == 0 ? QUORUM_ELECTING : QUORUM_HELD;
 }
 
 uint64_t facts_confirming_ms(const struct facts *facts, uint32_t service) {

@@ -16,7 +16,6 @@
 #include "explain/concern.h"
 #include "explain/copies.h"
 #include "explain/dns.h"
-#include "explain/course.h"
 #include "explain/group.h"
 #include "explain/past.h"
 #include "explain/preview.h"
@@ -437,11 +436,6 @@ bool promise_of_move(const struct facts *facts, uint32_t service, struct promise
     const struct execution *execution = &facts->state->services[service].execution;
     uint64_t spent_ms[PART_COUNT + 1] = {0};
     uint32_t kinds = 0;
-    struct course course;
-    if (!course_judge(facts, service, &course) || course.wait >= COURSE_PAUSE ||
-        execution->phase == EXECUTION_CANCELLING || facts_lacks_quorum(facts)) {
-        return false;
-    }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
         enum promise_part part = step_kinds[step->kind].part;

@@ -239,14 +239,3 @@ void rehearse(const struct facts *facts, uint32_t service, uint32_t to, struct r
     }
     rehearse_under_best(facts, service, to, ret->leaders != 0 ? ret->leaders : ret->survivors, ret);
 }
-
-const char *rehearsal_obstacle(const struct rehearsal *rehearsal) {
-    if (rehearsal->leaders == 0) {
-        return "quorum";
-    }
-    uint32_t gates = closed_gates(rehearsal);
-    if (gates != 0) {
-        return gate_word((enum gate)__builtin_ctz(gates));
-    }
-    return rehearsal->lacks_reach ? "reach" : NULL;
-}

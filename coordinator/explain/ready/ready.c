@@ -285,10 +285,9 @@ static json_t *summarize_rows(const struct ready *ready, const struct move_previ
                                  service, to);
 }
 
-/* Builds the whole JSON output of `noctuactl ready`, and writes the names of its failing rows to
- * `ret_faults`. */
+/* Builds the whole JSON output of `noctuactl ready`, and sums it up in *ret_readiness. */
 static json_t *build_ready_document(const struct facts *facts, const struct move_preview *preview,
-                                    bool *ret_ready, char ret_faults[REASON_SIZE]) {
+                                    bool *ret_ready, struct readiness *ret_readiness) {
     assert(preview->service < facts->state->spec.service_count);
     assert(preview->to < facts->state->spec.region_count);
     const struct state *state = facts->state;
@@ -340,17 +339,20 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
         object, "probing",
         document_bool(ready.unprobed > 0 && ready.unprobed + ready.unread == failures.all));
     *ret_ready = failures.all == 0;
-    memcpy(ret_faults, ready.faults, REASON_SIZE);
+    ret_readiness->verdict = ready.faults[0] == '\0'          ? READINESS_PASSES
+                             : failures.all == failures.latch ? READINESS_LACKS_LATCH
+                                                              : READINESS_FAILS;
+    memcpy(ret_readiness->faults, ready.faults, REASON_SIZE);
     return object;
 }
 
 json_t *document_ready(const struct facts *facts, const struct move_preview *preview,
                        bool *ret_ready) {
-    char faults[REASON_SIZE];
-    return build_ready_document(facts, preview, ret_ready, faults);
+    struct readiness readiness;
+    return build_ready_document(facts, preview, ret_ready, &readiness);
 }
 
-bool document_should_be_ready(const struct facts *facts, uint32_t service) {
+bool readiness_is_expected(const struct facts *facts, uint32_t service) {
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
     bool held = state_has_persons_veto_after(state, s->name, 0, 0) ||
@@ -359,14 +361,14 @@ bool document_should_be_ready(const struct facts *facts, uint32_t service) {
            !s->suspect.open && !execution_is_moving(&s->execution);
 }
 
-bool document_is_ready(const struct facts *facts, uint32_t service, char why[REASON_SIZE]) {
+void readiness_judge(const struct facts *facts, uint32_t service, struct readiness *ret) {
     struct move_preview preview;
     bool passes_all;
     enum core_error error = document_ready_move(facts, service, NONE_INDEX, &preview);
     if (error != CORE_OK) {
-        (void)snprintf(why, REASON_SIZE, "%s", core_error_text(error));
-        return false;
+        ret->verdict = READINESS_FAILS;
+        (void)snprintf(ret->faults, sizeof ret->faults, "%s", core_error_text(error));
+        return;
     }
-    json_decref(build_ready_document(facts, &preview, &passes_all, why));
-    return why[0] == '\0';
+    json_decref(build_ready_document(facts, &preview, &passes_all, ret));
 }

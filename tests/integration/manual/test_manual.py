@@ -107,9 +107,8 @@ def test_the_table_has_each_concern_and_alarm():
 
 
 def test_every_state_of_a_service_is_listed():
-    code = (noctua.ROOT / "coordinator/explain/documents/status.c").read_text()
-    functions = re.findall(r"const char \*(?:suspect_state|document_service_state)\(.*?^}", code, re.M | re.S)
-    states = set(re.findall(r'"([a-z-]+)"', "".join(functions)))
+    code = (noctua.ROOT / "coordinator/explain/outlook/include/explain/outlook.h").read_text()
+    states = set(re.findall(r'X\(\w+, "([a-z-]+)"\)', code))
     listed = manual.spans(manual.section(manual.read("reference/alarms.md"), "Service states"))
     assert len(states) > 10 and not states - set(listed)
 

@@ -61,7 +61,7 @@ def test_include_path_shows_only_what_is_left(module):
     assert seen > 0
 
 
-FLOORS = ["words", "judge", "ready", "concerns", "documents"]  # of explain/, from the bottom
+FLOORS = ["words", "judge", "ready", "outlook", "concerns", "documents"]  # of explain/, from the bottom
 
 
 @pytest.mark.parametrize("floor", FLOORS)
@@ -74,6 +74,12 @@ def test_no_floor_of_explain_calls_upwards(floor):
     above = set().union(*(symbols(name, "--defined-only") for name in FLOORS[FLOORS.index(floor) + 1:]))
     used = symbols(floor, "--undefined-only")
     assert used and not used & above
+
+
+def test_only_the_outlook_asks_what_happens_next():
+    asking = {path.parent.name for path, text in product_code().items()
+              if re.search(r"[ !(](?:outage_judge|course_judge|readiness_judge|promise_of_move)\(facts", text)}
+    assert asking == {"outlook"}
 
 
 def test_only_the_command_line_calls_setup():

@@ -87,7 +87,7 @@ TEST(test_the_page_gets_the_words_of_a_failing_gate, SHOWN) {
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
     scene_facts(&group, LEADER_PLACE, &facts);
     keep(document_page(&facts, "", "n1"));
-    expect_text("services.0.failing_gate", "it is vetoed");
+    expect_text("services.0.next.obstacle_text", "it is vetoed");
     assert_string_equal(gate_obstacle_text(GATE_MONGO_OPLOG), "a database member can't catch up");
 }
 

@@ -33,6 +33,7 @@ foreach name : [
   'promises',
   'public_url',
   'outage_news',
+  'outlook',
   'quorum',
   'reach',
   'ready',

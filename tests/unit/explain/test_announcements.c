@@ -352,7 +352,7 @@ TEST(test_a_switchover_that_was_undone_is_not_advised_again, SHOWN) {
     expect_page(ALARM_ERRORS, "noctuactl switchover");
     begin_switchover(STEP_SWITCH);
     expect_page(ALARM_ERRORS, "its move is under way");
-    uint32_t outlook = found.outlook;
+    uint32_t outlook = found.next_code;
     pass((enum opinion_value[REGION_MAX]){OPINION_DEGRADED, OPINION_DOWN}, 160);
     assert_int_equal(group_execution(&group)->turn, TURN_UNDO);
     for (int turn = 0; turn < 3 && is_moving(&group); turn++) {
@@ -361,7 +361,7 @@ TEST(test_a_switchover_that_was_undone_is_not_advised_again, SHOWN) {
         pass(east_sick, 60);
     }
     expect_page(ALARM_ERRORS, "the last switchover, to us-west-2, has failed");
-    assert_int_not_equal(found.outlook, outlook); /* so the page is sent again */
+    assert_int_not_equal(found.next_code, outlook); /* so the page is sent again */
 }
 
 TEST(test_a_persons_failover_to_a_region_that_dies_has_a_way_back, SHOWN) {

@@ -313,21 +313,23 @@ TEST(test_records_that_can_not_be_moved, SHOWN) {
 /* A scheduled backup with `moves: hold` would otherwise end the alarm at each run. */
 TEST(test_the_veto_of_a_run_neither_raises_nor_ends_not_ready, SHOWN) {
     struct facts facts;
-    char why[REASON_SIZE];
+    struct readiness readiness;
     assert_int_equal(group_override(&group, OVERRIDE_VETO, "", 0), CORE_OK);
     scene_facts(&group, LEADER_PLACE, &facts);
-    assert_false(document_should_be_ready(&facts, 0));
+    assert_false(readiness_is_expected(&facts, 0));
     group.state->runs[group.state->run_count++] =
         (struct run){.number = group.state->overrides[0].index,
                      .phase = RUN_OPEN,
                      .service = "nocturnal",
                      .step_count = 1};
-    assert_true(document_should_be_ready(&facts, 0));
+    assert_true(readiness_is_expected(&facts, 0));
     scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT});
-    assert_true(document_is_ready(&facts, 0, why));
+    readiness_judge(&facts, 0, &readiness);
+    assert_int_equal(readiness.verdict, READINESS_PASSES);
     scene_read_targets(&facts, immovable);
-    assert_false(document_is_ready(&facts, 0, why));
-    assert_string_equal(why, "zone Z1");
+    readiness_judge(&facts, 0, &readiness);
+    assert_int_equal(readiness.verdict, READINESS_FAILS);
+    assert_string_equal(readiness.faults, "zone Z1");
 }
 
 /* Right after an adoption, a move or an election. */

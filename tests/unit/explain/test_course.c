@@ -10,7 +10,7 @@
 #include "core/move.h"
 #include "core/steady.h"
 #include "explain/concerns.h"
-#include "explain/course.h"
+#include "explain/outlook_words.h"
 #include "explain/ending.h"
 #include "explain/users.h"
 #include "move_scene.h"
@@ -19,10 +19,16 @@ static const enum opinion_value west_down[REGION_MAX] = {OPINION_UP, OPINION_DOW
 static const enum opinion_value only_north[REGION_MAX] = {OPINION_DOWN, OPINION_DOWN,
                                                           [NORTH] = OPINION_UP};
 
+static json_t *course_of_service(const struct facts *facts) {
+    struct outlook outlook;
+    outlook_judge(facts, 0, &outlook);
+    return course_document(facts, &outlook);
+}
+
 static void expect_course(const char *waits_for, const char *text) {
     struct facts facts;
     look(&facts, LEADER_PLACE);
-    keep(course_document(&facts, 0));
+    keep(course_of_service(&facts));
     expect_text("text", text);
     expect_text("waits_for", waits_for);
 }
@@ -323,7 +329,7 @@ TEST(test_a_failover_of_a_person_waits, SHOWN) {
 static void expect_course_part(uint32_t node, const char *part) {
     struct facts facts;
     look(&facts, node);
-    keep(course_document(&facts, 0));
+    keep(course_of_service(&facts));
     if (strstr(json_string_value(at("text")), part) == NULL) {
         fail_msg("'%s' isn't in: %s", part, json_string_value(at("text")));
     }

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "explain/course.h"
+#include "explain/outlook_words.h"
 #include "explain/ending.h"
 #include "explain/past.h"
 #include "play.h"
@@ -116,7 +116,9 @@ static void expect_said(json_t *(*build)(const struct facts *), const char *path
 }
 
 static json_t *course_of_service(const struct facts *facts) {
-    return course_document(facts, 0);
+    struct outlook outlook;
+    outlook_judge(facts, 0, &outlook);
+    return course_document(facts, &outlook);
 }
 
 static void expect_course(const char *part) {

@@ -20,6 +20,15 @@ static void leaders_facts(struct facts *ret) {
     scene_read_copies(ret, 1, NONE_INDEX, (struct copies_facts){.known = true});
 }
 
+/* The first thing that would stop the rehearsed failover, or NULL. */
+static const char *rehearsal_obstacle(const struct rehearsal *rehearsed) {
+    uint32_t gates = rehearsed->failing & ~GATE_BIT(GATE_MODE);
+    return rehearsed->leaders == 0  ? "quorum"
+           : gates != 0             ? gate_word((enum gate)__builtin_ctz(gates))
+           : rehearsed->lacks_reach ? "reach"
+                                    : NULL;
+}
+
 /* Asks `ready`, and keeps its document. */
 static bool is_ready(void) {
     static struct move_preview preview;
@@ -28,8 +37,9 @@ static bool is_ready(void) {
     leaders_facts(&facts);
     assert_int_equal(document_ready_move(&facts, 0, NONE_INDEX, &preview), CORE_OK);
     keep(document_ready(&facts, &preview, &ready));
-    char why[REASON_SIZE];
-    assert_int_equal(document_is_ready(&facts, 0, why), ready);
+    struct readiness readiness;
+    readiness_judge(&facts, 0, &readiness);
+    assert_int_equal(readiness.verdict == READINESS_PASSES, ready);
     return ready;
 }
 

@@ -276,15 +276,15 @@ TEST(a_regions_incident_outlasts_a_gap_although_its_alarm_has_a_delay, set_up, t
 
 TEST(a_page_is_sent_again_when_its_outlook_stays_changed, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_SUSPECT, "shop");
-    cause->concern.outlook = 5;
+    cause->concern.next_code = 5;
     pass(10000);
     assert_got("+suspect/shop ");
-    cause->concern.outlook = 0; /* as in an election */
+    cause->concern.next_code = 0; /* as in an election */
     pass(PAGING_CHANGE_STEADY_MS - LOOK_MS);
-    cause->concern.outlook = 5;
+    cause->concern.next_code = 5;
     pass(10000);
     assert_got("");
-    *cause = (struct incident_cause){.concern = {.alarm = ALARM_SUSPECT, .outlook = 7},
+    *cause = (struct incident_cause){.concern = {.alarm = ALARM_SUSPECT, .next_code = 7},
                                      .service = "shop",
                                      .region = EAST,
                                      .line = "north"};
@@ -292,14 +292,14 @@ TEST(a_page_is_sent_again_when_its_outlook_stays_changed, set_up, tear_down) {
     assert_got("+suspect/shop ");
     assert_string_equal(last_text("summary"), "test: north");
     for (uint32_t flip = 0; flip < 20; flip++) {
-        cause->concern.outlook = 6 + flip % 2;
+        cause->concern.next_code = 6 + flip % 2;
         pass(PAGING_CHANGE_STEADY_MS + 2 * LOOK_MS);
     }
     assert_got("");
 }
 
 static void ask_for_action(struct incident_cause *cause) {
-    cause->concern.outlook++;
+    cause->concern.next_code++;
     cause->concern.needs_action = cause->leads = true;
     (void)TEXT_COPY(cause->line, "needs you");
     cause->statement_length = strlen(cause->line);
@@ -310,7 +310,7 @@ TEST(an_outlook_that_needs_action_wakes_the_person_again, set_up, tear_down) {
     pass(10000);
     assert_got("+errors/shop ");
     for (int change = 0; change < 6; change++) { /* they delay ordinary changes by minutes */
-        cause->concern.outlook++;
+        cause->concern.next_code++;
         pass(400000);
         assert_got("+errors/shop ");
     }
@@ -375,7 +375,7 @@ TEST(a_call_to_act_wakes_only_if_it_lasts_and_is_new, set_up, tear_down) {
     struct incident_cause *cause = add(ALARM_ERRORS, "shop");
     cause->concern.needs_action = cause->leads = true;
     for (int change = 0; change < 10; change++) { /* the beginning has woken the person */
-        cause->concern.outlook++;
+        cause->concern.next_code++;
         cause->concern.needs_action = !cause->concern.needs_action || change == 0;
         pass(60000);
     }
@@ -404,7 +404,7 @@ TEST(a_call_that_was_too_short_to_be_paged_hides_no_later_one, set_up, tear_down
     ask_for_action(cause);
     pass(4500);
     assert_got("-errors/shop ");
-    cause->concern.outlook++; /* in the round after the wake */
+    cause->concern.next_code++; /* in the round after the wake */
     cause->concern.needs_action = false;
     (void)TEXT_COPY(cause->line, "calm again");
     pass(60000);

@@ -14,7 +14,7 @@
 #include "explain/concern.h"
 #include "explain/facts.h"
 #include "base/alarm.h"
-#include "explain/outage.h"
+#include "explain/outlook.h"
 
 #define CONCERN_KIND_MAX 96
 
@@ -41,13 +41,16 @@ typedef void (*concern_visit)(void *context, const struct concern *concern);
  * several concerns with the same alarm and the same service, and even of the same kind. */
 void concerns_each(const struct facts *facts, concern_visit visit, void *context);
 /* Visits only the concerns whose alarm is in `alarms`, a mask of ALARM_BIT values. Asking for
- * ALARM_NOT_READY is expensive, because it simulates a failover of each service
- * (explain/rehearsal.h). The other alarms cost little while all is well. */
+ * ALARM_NOT_READY is expensive, because it needs each service's forecast
+ * (explain/outlook.h). The other alarms cost little while all is well. */
 void concerns_of_alarms(const struct facts *facts, uint64_t alarms, concern_visit visit,
                         void *context);
-/* Visits only the concerns of one service, and those of the group. */
-void concerns_of_service(const struct facts *facts, uint32_t service, concern_visit visit,
-                         void *context);
+/* Like concerns_each, for a caller that has the outlooks of all services, with their forecasts. */
+void concerns_of_outlooks(const struct facts *facts, const struct outlook *outlooks,
+                          concern_visit visit, void *context);
+/* Visits only the concerns of the outlook's service, and those of the group. */
+void concerns_of_service(const struct facts *facts, const struct outlook *outlook,
+                         concern_visit visit, void *context);
 
 /* Returns whether this node has the information that it needs to decide whether `alarm` is due for
  * the service. Pass NONE_INDEX as `service` to ask about the whole group. If the result is false,
@@ -62,11 +65,9 @@ bool concerns_can_tell(const struct facts *facts, enum alarm alarm, uint32_t ser
 size_t concern_line(const struct facts *facts, const struct concern *concern, char *line,
                     size_t size);
 
-/* Writes the concern's text, sentence and command for an outage of the active region. All concerns
+/* Writes the concern's text, sentence and command for the outage in concern->outlook. All concerns
  * about outages call this function, and so does `noctuactl explain`. */
-struct outage;
-void concern_describe_outage(const struct facts *facts, const struct outage *outage,
-                             struct concern *concern);
+void concern_describe_outage(const struct facts *facts, struct concern *concern);
 
 /* The row ERRORS of the table. `noctuactl explain` calls it too. */
 bool concern_errors(const struct facts *facts, uint32_t service, struct concern *concern);

@@ -10,7 +10,8 @@
  * status    {cluster, leader, node, term, applied_index, wall_at, stale, age_ms,
  *           nodes {seen, total}, automation "on"|"off"|"halted", spare_observers,
  *           services [{name, owner, active, epoch, mode, state, target, lag_ms,
- *           if_active_died, next {action, obstacle, in_ms}, suspect_region, confirming_ms,
+ *           if_active_died, next {action, obstacle, obstacle_text, in_ms, faults},
+ *           suspect_region, confirming_ms,
  *           confirm_ms, verdict, rto_ms, served {in_ms, text, parts [{part, ms}], on_top [part]},
  *           move {epoch, kind, phase, result, from, to, step, took_ms}}],
  *           regions [{name, maintenance}],
@@ -21,6 +22,7 @@
  *           level: that concern's level (now, soon or know); null if all is well
  *           served: the time until the last user is served in the new region (explain/promises.h);
  *           null if the service would stay, or if its move can't go on
+ *           faults: the rows of `ready` for which the move would begin, but fail; `served` is null
  *           outlook: the value of spare_observers (see below), explained in a sentence
  *           verdict: the group's votes on the active region. move: the open execution, or else the
  *           last one. Its phase may also be "preparing" (a switchover waits for capacity) or
@@ -174,8 +176,5 @@ json_t *document_event(const struct event *event, uint64_t number);
  * step's INTENT entry. If it is the end of a move, "took_ms" is the time since the move was
  * decided. */
 json_t *document_timed_event(const struct state *state, uint64_t number);
-
-/* Returns the word for the service's state that `status` shows. */
-const char *document_service_state(const struct facts *facts, uint32_t service);
 
 #endif

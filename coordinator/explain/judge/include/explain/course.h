@@ -1,12 +1,8 @@
-/* Describes the course of a service's open move: where the users are, why the move waits, and what
- * happens next. `status`, `explain`, the web page and the alarms all take their words from here.
- * The reasons are those of the committed ruling (core/ruling.h). */
+/* The course of a service's open move: how far it has come, and for what it waits. Screens take the
+ * course from the outlook, and its words from explain/outlook_words.h. */
 #ifndef EXPLAIN_COURSE_H
 #define EXPLAIN_COURSE_H
 
-#include <jansson.h>
-
-#include "explain/concern.h"
 #include "explain/facts.h"
 
 /* If a move makes no progress for this long, an alarm calls a person. */
@@ -50,20 +46,14 @@ struct course {
     uint32_t turn_from;
     /* The gate that blocks the undo or redirection to `turn_to`; GATE_COUNT if no gate does. */
     enum gate turn_gate;
-    /* True if an approval may not help, and this node can't tell. `command` is then no approval. */
-    bool is_doubtful;
-    /* A text that says why the move waits, for example "us-west-2 is down". Like the next two
-     * texts, it doesn't end with a full stop. */
-    char why[CONCERN_TEXT_SIZE];
-    /* Says where the users are, for example "Users are in us-east-1, which is up and has the
-     * lease". */
-    char users[CONCERN_TEXT_SIZE];
-    /* Says what will happen next, for example "The move goes on when ...". */
-    char next[CONCERN_TEXT_SIZE];
-    /* The words that are shown before `command`, such as "To approve". */
-    const char *purpose;
-    /* The noctuactl command that is suggested to a person. */
-    char command[CONCERN_TEXT_SIZE];
+    bool knows_all_gates;         /* false on a follower, if the service has a database */
+    bool is_doubtful;             /* an approval may not help, and this node can't tell */
+    const struct ruling *ruling;  /* NULL unless the rule has judged this move */
+    const struct override *pause; /* NULL if there is none, or if the move has skipped it */
+    /* The step that is awaited, or that the pause holds back. NONE_INDEX if there is none, as when
+     * the pause holds the runbook. */
+    uint32_t step;
+    uint32_t awaited_node; /* for COURSE_PROGRAM: the node that runs the program */
 };
 
 /* Describes the service's open move in *ret. Returns false if no failover or switchover is open. It
@@ -77,12 +67,9 @@ static inline bool course_is_held(const struct course *course) {
     return course->wait >= COURSE_SICK && !course->only_prepares;
 }
 
-/* Appends the three texts course->why, course->users and course->next to `text`, with full stops
- * between them. */
-void course_say(const struct course *course, char text[CONCERN_TEXT_SIZE]);
-/* Appends a sentence that says in which region the service's users are, and which region has the
- * lease. This also works if the service has no open move. */
-void course_say_users(const struct state *state, uint32_t service, char text[CONCERN_TEXT_SIZE]);
+/* Whether the execution is a move that has a course. */
+bool course_is_open(const struct execution *execution);
+bool course_has_open_step(const struct execution *execution, enum step_kind kind);
 
 /* Returns whether Noctua may be about to replace the open move: by undoing it, by redirecting it to
  * a third region, or by starting the next failover. A veto would prevent all three. */
@@ -92,13 +79,5 @@ bool course_may_be_replaced(const struct state *state, uint32_t service);
  * a stalled move by comparing results. Returns 0 if no move is open, or if the move is only
  * preparing its destination and doesn't affect users yet. */
 uint64_t course_progress(const struct state *state, uint32_t service);
-
-/* Returns the word for `turn` in JSON output, such as "undo", or "" for TURN_NONE. An automatic
- * move can replace an earlier move, and `turn` records in which way it did so. */
-const char *course_turn_word(enum execution_turn turn);
-
-/* Describes the service's open move as JSON: why it waits, where the users are, and what happens
- * next. Returns NULL if course_judge finds no move to describe. */
-json_t *course_document(const struct facts *facts, uint32_t service);
 
 #endif

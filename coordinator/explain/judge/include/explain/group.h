@@ -33,13 +33,33 @@ struct quorum {
 /* Counts the group's voting nodes. If `without` is the index of a node, the function counts as if
  * that node had been removed from the group. Pass NONE_INDEX to leave no node out. */
 struct quorum facts_quorum(const struct facts *facts, uint32_t without);
-/* Returns whether, as far as this node knows, the group has no quorum and so can't decide anything.
- * The state that this node shows is then out of date, or soon will be. */
-bool facts_lacks_quorum(const struct facts *facts);
-/* Returns whether this node hears from fewer voters than a quorum needs, or has had no recent
- * contact with a quorum. Unlike facts_lacks_quorum, it returns false during an ordinary election of
- * a leader, because an election is short and an operator's command can simply wait for its end. */
-bool facts_is_cut_off(const struct facts *facts);
+
+/* How this node stands to a quorum, from good to bad. Each of the three questions below is a point
+ * on this scale. */
+enum quorum_state : uint8_t {
+    QUORUM_HELD,
+    QUORUM_ELECTING,  /* this node hears from enough voters, but knows no leader */
+    QUORUM_UNREACHED, /* it hears from too few voters, but had a quorum a moment ago */
+    QUORUM_LOST       /* it has had no contact with a quorum for QUORUM_RECENT_MS */
+};
+enum quorum_state facts_quorum_state(const struct facts *facts);
+
+/* Whether the group can decide nothing at this moment, as far as this node knows. */
+static inline bool facts_lacks_quorum(const struct facts *facts) {
+    return facts_quorum_state(facts) >= QUORUM_ELECTING;
+}
+
+/* Whether a command would be refused. During an election, a command can simply wait. */
+static inline bool facts_is_cut_off(const struct facts *facts) {
+    return facts_quorum_state(facts) >= QUORUM_UNREACHED;
+}
+
+/* Whether the other nodes' committed opinions are out of date, as they also are while this node
+ * replays its log. A short gap doesn't count, or alarms would begin anew with each new leader. */
+static inline bool facts_is_alone(const struct facts *facts) {
+    return facts_quorum_state(facts) == QUORUM_LOST || !facts->was_caught_up;
+}
+
 /* Returns the last report of `node`, or NULL if this node has none or it has expired. */
 const struct report *facts_node_report(const struct facts *facts, uint32_t node);
 /* Returns the last report of `node`, like facts_node_report. But it returns NULL if the node

@@ -1,6 +1,5 @@
-/* Decides whether to tell people that a service's active region is down, why the service stays
- * there, and which command would move it. The concerns, the service's state in `status`, and
- * `noctuactl explain` all call these functions, so that they agree. */
+/* Decides whether to tell people that a region is down, and how far an outage of a service's active
+ * region has come. explain/outlook.h says what follows from the outage. */
 #ifndef EXPLAIN_OUTAGE_H
 #define EXPLAIN_OUTAGE_H
 
@@ -35,8 +34,19 @@ struct outage {
     uint64_t since_wall_ms; /* 0 if unknown */
 };
 
-/* Describes the service's outage in *ret. Returns false if there is none (OUTAGE_NONE). */
+/* Describes the service's outage in *ret. Returns false if there is none (OUTAGE_NONE).
+ * Screens take the outage from the outlook. */
 bool outage_judge(const struct facts *facts, uint32_t service, struct outage *ret);
+
+/* Fills in the votes on any region, and which nodes see it down or up, but no stage. This node's
+ * own opinion is taken from its latest probes, which are newer than its committed opinion. If this
+ * node is alone, the other nodes' committed opinions are out of date, and count as unknown. */
+void outage_of_region(const struct facts *facts, uint32_t service, uint32_t region,
+                      struct outage *ret);
+/* Whether enough regions vote for a failover, by votes that this node can trust. */
+bool outage_is_voted_down(const struct outage *outage);
+/* Whether the verdict is "down", or there is no verdict and some node sees the region down. */
+bool outage_is_apparent(const struct outage *outage);
 
 /* Returns whether a region looks down for the service: a majority votes it down, or some node sees
  * it down and no majority contradicts that node. The region may be a standby. A cold standby
@@ -74,52 +84,5 @@ void outage_say_down(const struct facts *facts, const struct outage *outage,
  * api: status 503)". Appends nothing if this node knows of no failing check. */
 void outage_say_evidence(const struct facts *facts, const struct outage *outage,
                          char text[CONCERN_TEXT_SIZE]);
-/* Appends why the service doesn't move, such as "alice vetoed moves 5m ago; gate cooldown blocks
- * the move until 03:37:20Z". Returns false if nothing blocks the move. */
-bool outage_say_why(const struct facts *facts, const struct outage *outage,
-                    char text[CONCERN_TEXT_SIZE]);
-
-/* Writes the command for a failover that a person could run now to end the outage. It suggests only
- * a failover that risks no data and whose destination is alive. Returns false if there is no such
- * failover; the person must then look at the choices in `noctuactl explain`. */
-bool outage_find_way_out(const struct facts *facts, const struct outage *outage,
-                         char command[CONCERN_TEXT_SIZE]);
-
-/* Like outage_find_failover, but the command may skip the gate replication_lag. Whoever shows that
- * command must say which writes it risks. */
-bool outage_find_lossy_failover(const struct facts *facts, uint32_t service, uint32_t to,
-                                char command[CONCERN_TEXT_SIZE]);
-
-/* Writes the command for a failover to region `to`, and returns true. Returns false instead if that
- * failover would risk data or lead to a dead region. This function suggests the failover even if
- * some regions vote that the active region is up, which outage_find_way_out doesn't do. */
-bool outage_find_failover(const struct facts *facts, uint32_t service, uint32_t to,
-                          char command[CONCERN_TEXT_SIZE]);
-
-/* The same for a switchover, which is the advice about a region that still answers. Its users must
- * not lose their service while the destination starts, or if DNS can't follow. */
-bool outage_find_switchover(const struct facts *facts, uint32_t service, uint32_t to,
-                            char command[CONCERN_TEXT_SIZE]);
-
-/* Returns how many more regions could stop voting before the group becomes unable to vote an active
- * region down. For example, the result is 1 if three regions vote and two votes are needed. A node
- * that is still making its first probes is treated as able to vote.
- *
- * The number is computed for each managed service, and the smallest is returned. Returns -1 if too
- * few regions vote already, and INT_MAX if no service is managed.
- *
- * A screen doesn't count a node that it shows as silent, although the node's votes last for some
- * more seconds. An alarm (`for_alarm`) goes by the committed votes, because one broken link
- * silences a node only here, and it ignores services in mode observe. */
-int outage_least_spare_observers(const struct facts *facts, bool for_alarm);
-
-/* If that number is -1 for some services but not for all, writes words that limit a statement about
- * failovers to them, such as " of shop and 2 more". Otherwise writes "". Returns `text`. */
-const char *outage_scope_of_missing_votes(const struct facts *facts, bool for_alarm,
-                                          char text[CONCERN_TEXT_SIZE]);
-
-/* If there is a reason to doubt that a move would end the service's trouble, appends that reason
- * and returns true. Pages and `status` then advise no move, but `explain` still lists the moves. */
-bool outage_say_doubt(const struct facts *facts, uint32_t service, char text[CONCERN_TEXT_SIZE]);
 
 #endif

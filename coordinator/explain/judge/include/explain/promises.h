@@ -24,10 +24,10 @@ bool promise_of_plan(const struct facts *facts, const struct move_preview *previ
                      struct promise *ret);
 
 /* Estimates the time from now until users are served by the destination of the service's open move,
- * and stores it in *ret. Returns false if there is no estimate: no move is open; the move is
- * paused, held back, stopped or being cancelled; the group has no quorum; a step is overdue; or no
- * time remains. If the copies (pods, tasks or instances) take longer to start than expected, there
- * is still an estimate, which marks the time for their start as unknown. */
+ * and stores it in *ret. The caller must have checked that the move can go on. Returns false if a
+ * step has failed or is overdue, or if no time remains. If the copies (pods, tasks or instances)
+ * take longer to start than expected, there is still an estimate, which marks the time for their
+ * start as unknown. */
 bool promise_of_move(const struct facts *facts, uint32_t service, struct promise *ret);
 
 /* Returns a sentence that says for how much longer resolvers may keep the addresses from before the

@@ -63,9 +63,4 @@ struct rehearsal {
  * be adopted. */
 void rehearse(const struct facts *facts, uint32_t service, uint32_t to, struct rehearsal *ret);
 
-/* Returns one word for the first problem that would stop the predicted failover, or NULL if there
- * is none. The word is "quorum" if no leader could be elected, the name of a failing gate, or
- * "reach" if the new leader couldn't reach a system that it needs. The gate `mode` is ignored. */
-const char *rehearsal_obstacle(const struct rehearsal *rehearsal);
-
 #endif

@@ -22,10 +22,19 @@ json_t *document_ready(const struct facts *facts, const struct move_preview *pre
 /* Returns whether the service is expected to be ready for a failover now, which requires that
  * Noctua manages it in a mode other than `observe`. Returns false while the active region is
  * suspected of being down, during a move or a pause, and while a person's veto is in force. */
-bool document_should_be_ready(const struct facts *facts, uint32_t service);
-/* Returns whether `noctuactl ready` would pass for the service. A veto is ignored here. Writes to
- * `why` the names of the tests of `noctuactl ready` that fail. Only the leader knows enough to
- * answer this. */
-bool document_is_ready(const struct facts *facts, uint32_t service, char why[REASON_SIZE]);
+bool readiness_is_expected(const struct facts *facts, uint32_t service);
+
+struct readiness {
+    enum : uint8_t {
+        READINESS_UNJUDGED,
+        READINESS_PASSES,
+        READINESS_LACKS_LATCH, /* a failover would work, unless Route 53 takes no changes */
+        READINESS_FAILS
+    } verdict;
+    char faults[REASON_SIZE]; /* the names of the failing rows, such as "quorum, zone" */
+};
+/* Sums up what `noctuactl ready` would find. A veto is ignored here. Only the leader knows enough
+ * to answer this. */
+void readiness_judge(const struct facts *facts, uint32_t service, struct readiness *ret);
 
 #endif

@@ -20,6 +20,8 @@ enum concern_level {
     CONCERN_NOW /* urgent: a person must look now, and `noctuactl status --check` fails */
 };
 
+struct outlook;
+
 struct concern {
     /* Identifies the kind of concern by the number of its row in the table in concerns/concerns.c.
      * The number is below CONCERN_KIND_MAX, and may differ between versions of Noctua. */
@@ -29,6 +31,7 @@ struct concern {
     /* The service's index in the spec; NONE_INDEX if the concern is about the group or about all
      * services. */
     uint32_t service;
+    const struct outlook *outlook; /* of that service (explain/outlook.h), or NULL */
     /* The index of the region that the concern is about: the region that is down, or the region
      * that a move leaves. It is NONE_INDEX if there is no such region. */
     uint32_t region;
@@ -64,7 +67,7 @@ struct concern {
     /* A number that stands for what the page says will happen next, such as "moves to us-west-2".
      * An open page is sent again if this number or the command changes, and stays changed for some
      * seconds. */
-    uint32_t outlook;
+    uint32_t next_code;
     /* True if a person must now act. If that is new, the incident ends and
      * begins anew, because PagerDuty wakes nobody for a new text of an open incident. */
     bool needs_action;

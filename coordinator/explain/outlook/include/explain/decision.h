@@ -1,13 +1,14 @@
 /* The decisions that Noctua leaves to a person, because it can't know what the person can find out:
- * whether users are really served, or whether some writes may be lost. The page, `status` and
- * `explain` all show the same decision and command. */
+ * whether users are really served, or whether some writes may be lost. A decision is a
+ * part of the outlook. */
 #ifndef EXPLAIN_DECISION_H
 #define EXPLAIN_DECISION_H
 
-#include "explain/concern.h"
+#include "explain/advised_move.h"
 #include "explain/facts.h"
 
-enum decision_kind {
+enum decision_kind : uint8_t {
+    DECISION_NONE, /* also if the decision's command would be refused */
     /* The users' region fails its checks, but its `public_url` works. So a failover waits, or has
      * no destination, although a person's failover would go ahead. */
     DECISION_URL,
@@ -20,16 +21,16 @@ enum decision_kind {
 
 struct decision {
     enum decision_kind kind;
-    char why[CONCERN_TEXT_SIZE]; /* without a full stop */
-    const char *purpose;         /* the words before `command`, without a capital letter */
-    const char *opening;         /* the same words at the start of a sentence */
-    char command[CONCERN_TEXT_SIZE];
+    struct advised_move move;
+    /* Whether the failover can't happen without the person, so that waiting is of no use. This may
+     * be true although there is no command. */
+    bool is_needed;
+    /* For DECISION_LAG: the database's name, its last lag, and the time of the writes that a
+     * failover may lose. UINT64_MAX means unknown. */
+    const char *database;
+    uint64_t lag_ms, loss_ms;
 };
 
-/* Returns false if there is no such decision, or if its command would be refused. */
-bool decision_find(const struct facts *facts, uint32_t service, struct decision *ret);
-/* Whether the failover can't happen without the person, so that waiting is of no use. */
-bool decision_is_needed(const struct facts *facts, uint32_t service);
 /* Returns the region whose primary a person should keep, if a watched database has two. */
 uint32_t decision_primary_to_keep(const struct state *state, uint32_t service);
 

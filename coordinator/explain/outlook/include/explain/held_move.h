@@ -1,12 +1,10 @@
-/* Says which move follows, without a person's approval, when a service's *holds* end. A hold is a
- * veto, a pause, a maintenance, or the time of `cooldown` or `max_moves`. The alarm `move_soon` and
- * the commands that end a hold use this to announce the move. */
+/* The part of an outlook that says which move follows, without a person's approval, when a
+ * service's *holds* end. A hold is a veto, a pause, a maintenance, or the time of `cooldown` or
+ * `max_moves`. The alarm `move_soon` and the commands that end a hold use this to announce the
+ * move. */
 #ifndef EXPLAIN_HELD_MOVE_H
 #define EXPLAIN_HELD_MOVE_H
 
-#include <jansson.h>
-
-#include "explain/concern.h"
 #include "explain/facts.h"
 
 struct held_move {
@@ -20,17 +18,9 @@ struct held_move {
     const struct override *last; /* that hold; NULL if it is `cooldown` or `max_moves` */
 };
 
-/* Returns false if the service wouldn't move by itself even without its holds. */
-bool held_move_find(const struct facts *facts, uint32_t service, struct held_move *ret);
 /* Whether the rule avoids every standby because a cut-over there has failed. That lasts an hour,
  * unless the active region is certainly dead. No death ends the hour that follows three failed
  * promotions of a watched database. */
 bool held_move_have_standbys_failed(const struct state *state, uint32_t service);
-/* Appends what the service does without its holds, such as "moves to us-west-2 at once". */
-void held_move_say(const struct state *state, const struct held_move *move,
-                   char text[CONCERN_TEXT_SIZE]);
-/* Lists the moves that one command would release, as [{service, text, hold {kind, service,
- * region}}]. */
-json_t *held_move_rows(const struct facts *facts);
 
 #endif

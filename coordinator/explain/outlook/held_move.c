@@ -2,16 +2,10 @@
  * explain/held_move.h). */
 #include "explain/held_move.h"
 
-#include <assert.h>
-
 #include "base/text.h"
 #include "core/move.h"
-#include "explain/course.h"
-#include "explain/decision.h"
 #include "explain/group.h"
-#include "explain/outage.h"
-#include "explain/preview.h"
-#include "explain/words.h"
+#include "judges.h"
 
 #define GATES_OF_HOLDS                                                                             \
     (GATE_BIT(GATE_VETOED) | GATE_BIT(GATE_PAUSED) | GATE_BIT(GATE_TARGET_MAINTENANCE) |           \
@@ -77,101 +71,87 @@ bool held_move_have_standbys_failed(const struct state *state, uint32_t service)
     return have;
 }
 
-static bool find_failover(const struct facts *facts, const struct outage *outage,
-                          struct held_move *ret) {
+static bool find_failover(const struct facts *facts, const struct outlook *outlook,
+                          const struct move_preview *move, struct held_move *ret) {
     const uint32_t evidence = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED);
     const struct state *state = facts->state;
-    uint32_t service = outage->service;
+    const struct outage *outage = &outlook->outage;
+    uint32_t service = outlook->service;
     const struct suspect *suspect = &state->services[service].suspect;
     bool is_allowed = state->spec.services[service].mode == MODE_AUTO ||
                       (state->spec.services[service].mode == MODE_ADVISE && suspect->approved);
     if (!is_allowed || suspect->rejected || state->halted ||
-        held_move_have_standbys_failed(state, service) || decision_is_needed(facts, service) ||
+        held_move_have_standbys_failed(state, service) || outlook->decision.is_needed ||
         !(suspect->open || votes_verdict(&outage->votes) == OPINION_DOWN)) {
         return false;
     }
-    struct move_preview move;
-    preview_automatic(facts, service, &move);
     *ret = (struct held_move){
         .from = outage->region,
-        .to = move.to != NONE_INDEX ? move.to : find_standby_in_maintenance(state, service),
-        .needs_more = (move.failing & ~evidence & ~GATES_OF_HOLDS) != 0,
-        .needs_window = (move.failing & GATE_BIT(GATE_CONFIRMED)) != 0};
+        .to = move->to != NONE_INDEX ? move->to : find_standby_in_maintenance(state, service),
+        .needs_more = (move->failing & ~evidence & ~GATES_OF_HOLDS) != 0,
+        .needs_window = (move->failing & GATE_BIT(GATE_CONFIRMED)) != 0};
     add_all_overrides(state, service, ret);
-    if ((move.failing & GATE_BIT(GATE_COOLDOWN)) != 0) {
+    if ((move->failing & GATE_BIT(GATE_COOLDOWN)) != 0) {
         add_hold(ret, policy_cooldown_end_ms(state, service), NULL);
     }
-    if ((move.failing & GATE_BIT(GATE_FLAPPING)) != 0) {
+    if ((move->failing & GATE_BIT(GATE_FLAPPING)) != 0) {
         add_hold(ret, policy_flapping_end_ms(state, service), NULL);
     }
     return true;
 }
 
-bool held_move_find(const struct facts *facts, uint32_t service, struct held_move *ret) {
-    assert(service < facts->state->spec.service_count);
+/* Returns false if the service wouldn't move by itself even without its holds. */
+static bool find_held_move(const struct facts *facts, const struct outlook *outlook,
+                           const struct move_preview *failover, struct held_move *ret) {
+    uint32_t service = outlook->service;
     const struct state *state = facts->state;
     const struct service *s = &state->services[service];
-    struct course course;
-    struct outage outage;
+    const struct course *course = &outlook->course;
     if (facts_is_cut_off(facts)) {
         return false;
     }
-    bool is_open = course_judge(facts, service, &course);
-    if (is_open && course.turn_to != NONE_INDEX) {
+    if (outlook->has_course && course->turn_to != NONE_INDEX) {
         /* Noctua wants to undo or redirect the open move. */
-        *ret = (struct held_move){.from = move_users_region(s),
-                                  .to = course.turn_to,
-                                  .needs_more = course.turn_gate != GATE_COUNT &&
-                                                (GATE_BIT(course.turn_gate) & GATES_OF_HOLDS) == 0};
+        *ret =
+            (struct held_move){.from = move_users_region(s),
+                               .to = course->turn_to,
+                               .needs_more = course->turn_gate != GATE_COUNT &&
+                                             (GATE_BIT(course->turn_gate) & GATES_OF_HOLDS) == 0};
         add_all_overrides(state, service, ret);
-        return !move_turn_only_ends(s, course.turn_to) && !state->halted &&
+        return !move_turn_only_ends(s, course->turn_to) && !state->halted &&
                !s->execution.is_turn_rejected &&
                (state->spec.services[service].mode == MODE_AUTO ||
                 s->execution.approved_by[0] != '\0');
     }
-    if (!move_holds_failover(s, true) && outage_judge(facts, service, &outage) &&
-        find_failover(facts, &outage, ret)) {
+    if (!move_holds_failover(s, true) && failover != NULL &&
+        find_failover(facts, outlook, failover, ret)) {
         return true;
     }
     *ret = (struct held_move){.from = s->execution.from, .to = s->execution.to, .is_open = true};
     if ((s->execution.skipped_gates & GATE_BIT(GATE_PAUSED)) == 0) {
         add_overrides(state, service, OVERRIDE_PAUSE, NONE_INDEX, ret);
     }
-    return is_open && s->execution.phase != EXECUTION_CANCELLING;
+    return outlook->has_course && s->execution.phase != EXECUTION_CANCELLING;
 }
 
-void held_move_say(const struct state *state, const struct held_move *move,
-                   char text[CONCERN_TEXT_SIZE]) {
-    if (move->to == NONE_INDEX) {
-        concern_say(text, "moves as soon as a standby can take it");
-    } else if (move->is_open) {
-        concern_say(text, "goes on with its move to %s", region_name(state, move->to));
-    } else {
-        concern_say(text, "moves to %s %s", region_name(state, move->to),
-                    move->needs_more     ? "as soon as the other gates pass"
-                    : move->needs_window ? "as soon as the outage is confirmed"
-                                         : "at once");
+static enum later judge_later(const struct state *state, const struct outlook *outlook) {
+    const struct outage *outage = &outlook->outage;
+    const struct held_move *held = &outlook->held;
+    if (!outlook->has_held || held->is_open ||
+        move_needs_person(&state->services[outlook->service])) {
+        return LATER_NEVER;
     }
+    if (held->end_ms == UINT64_MAX) {
+        return LATER_HELD;
+    }
+    if (!outage->of_errors && outage->votes.down < outage->votes.need) {
+        return LATER_AFTER_VOTES;
+    }
+    return held->hold_count == 0 ? LATER_ANY_MOMENT : LATER_AFTER_HOLD;
 }
 
-json_t *held_move_rows(const struct facts *facts) {
-    json_t *rows = json_array();
-    for (uint32_t s = 0; s < facts->state->spec.service_count; s++) {
-        struct held_move move;
-        char text[CONCERN_TEXT_SIZE] = "";
-        if (!held_move_find(facts, s, &move) || move.hold_count != 1 || move.last == NULL) {
-            continue;
-        }
-        held_move_say(facts->state, &move, text);
-        json_t *hold = json_object();
-        document_set(hold, "kind", document_text(override_kind_text(move.last->kind)));
-        document_set(hold, "service", document_text(move.last->service));
-        document_set(hold, "region", document_text(move.last->region));
-        json_t *row = json_object();
-        document_set(row, "service", document_text(facts->state->services[s].name));
-        document_set(row, "text", document_text(text));
-        document_set(row, "hold", hold);
-        document_append(rows, row);
-    }
-    return rows;
+void outlook_judge_held_move(const struct facts *facts, const struct move_preview *failover,
+                             struct outlook *outlook) {
+    outlook->has_held = find_held_move(facts, outlook, failover, &outlook->held);
+    outlook->later = judge_later(facts->state, outlook);
 }
