@@ -44,7 +44,7 @@ sim: ## whole groups on virtual time: SEEDS=1000 from SEED=1 on, JOBS=2; SEED=7 
 	@build/$(SIM_BUILD)/tests/sim/noctua-sim $(if $(SEED),--seed $(SEED)) $(if $(MONTH),--month) \
 	    $(if $(SECONDS),--seconds $(SECONDS)) $(if $(WITHOUT),--without $(WITHOUT)) \
 	    $(if $(SMALL),--small) $(if $(SET),--set) $(if $(WITH),--with $(WITH)) $(if $(WILD),--wild) $(if $(PAIRS),--all-pairs) $(if $(SALT),--salt $(SALT)) \
-	    $(if $(STAGED),--staged $(STAGED)) $(if $(READY),--ready) $(if $(LOSS),--loss) $(if $(RIVALS),--rivals) $(if $(STORY),--story $(STORY)) \
+	    $(if $(STAGED),--staged $(STAGED)) $(if $(READY),--ready) $(if $(AGREEMENT),--agreement) $(if $(LOSS),--loss) $(if $(RIVALS),--rivals) $(if $(STORY),--story $(STORY)) \
 	    $(if $(NIGHTS),--nights) $(if $(PLAIN),--plain) $(if $(ON_CALL),--on-call) $(if $(LONG_LAG),--long-lag) $(if $(TRIES),--tries $(TRIES)) $(if $(COOLDOWN),--cooldown $(COOLDOWN)) $(if $(LEVEL),--level $(LEVEL)) $(if $(filter random,$(RULE)),--random-rule,$(if $(RULE),--bad-rule $(RULE))) \
 	    $(if $(TRACE),--trace,$(if $(SHRINK),--shrink,--seeds $(SEEDS) --jobs $(JOBS)$(if $(MONTH), --batch 1)))
 

@@ -29,7 +29,8 @@ static const char help[] =
     "                  [--wild] [--loss] [--rivals] [--old-features]\n"
     "                  [--all-pairs] [--random-rule] [--without-standings]\n"
     "                  [--nights] [--plain] [--on-call] [--level N] [--limits] [--trace-all]\n"
-    "                  [--long-lag] [--cooldown S] [--tries S] [--bad-rule NAME] [--screens]\n"
+    "                  [--long-lag] [--cooldown S] [--tries S] [--bad-rule NAME] [--screens] "
+    "[--agreement]\n"
     "Worlds with seeds from --seed (1) on, each with faults for --seconds (300) of its own time.\n"
     "Each process runs --batch (20) of them, and ends with the first that is broken.\n"
     "--shrink looks for a smaller mix of faults that breaks the world of --seed as well, and "
@@ -52,6 +53,7 @@ static const char help[] =
     "only dies, or nothing happens. --level keeps the group at that feature level. --limits lists\n"
     "every fault, also those that a limit forces. --trace-all adds the nodes' logs to the trace.\n"
     "--screens: the trace also has every value of the documents that people read.\n"
+    "--agreement: those documents and the alarms must agree on what happens next.\n"
     "--tries: in each night, somebody tries the standby every S seconds; 0 plays the same nights\n"
     "without tries.\n"
     "--bad-rule: the rule for moves is bad on purpose, in a way that README.md names.\n"
@@ -366,6 +368,7 @@ int main(int argc, char **argv) {
         {"limits", no_argument, NULL, 'I'},
         {"trace-all", no_argument, NULL, 'V'},
         {"screens", no_argument, NULL, 'e'},
+        {"agreement", no_argument, NULL, 'A'},
         {"old-features", no_argument, NULL, 'D'},
         {"bad-rule", required_argument, NULL, 'B'},
         {NULL, 0, NULL, 0},
@@ -479,6 +482,9 @@ int main(int argc, char **argv) {
             break;
         case 'e':
             options.trace = options.traces_screens = true;
+            break;
+        case 'A':
+            options.judges_agreement = true;
             break;
         case 'V':
             options.trace = options.traces_all = true;

@@ -16,6 +16,7 @@ sim_sources = files(
   'faults/stagings.c',
   'faults/standstill.c',
   'faults/storage_faults.c',
+  'judge/agreement.c',
   'judge/capacity.c',
   'judge/decisions.c',
   'judge/early_raise.c',

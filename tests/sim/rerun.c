@@ -80,6 +80,9 @@ void rerun_line(const struct sim_options *options, char ret_line[RERUN_SIZE]) {
     if (options->level != 0) {
         add(ret_line, " LEVEL=%u", options->level);
     }
+    if (options->judges_agreement) {
+        add(ret_line, " AGREEMENT=1");
+    }
     if (options->of_ready) {
         add(ret_line, " READY=1");
     }

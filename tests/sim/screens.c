@@ -15,13 +15,14 @@
 #include "explain/ready.h"
 #include "explain/report.h"
 #include "explain/users.h"
+#include "judge/agreement.h"
 #include "machine/parts.h"
 #include "world.h"
 
 #define QUIET_LOOK_EVERY_US (3 * SIM_SECOND) /* while no event is added to the history */
 #define PATH_SIZE 256
 
-/* What the trace has told of the leader, or of the follower. */
+/* The last look at the leader, or at the follower. */
 struct last_look {
     json_t *screens;
     uint64_t event_count, at_us;
@@ -158,23 +159,38 @@ static void tell_changes(const struct sim *sim, const char *path, json_t *before
     }
 }
 
-static void look_at(const struct sim *sim, const struct facts *facts, struct last_look *last) {
-    if (facts->state->event_count == last->event_count &&
-        sim->now_us < last->at_us + QUIET_LOOK_EVERY_US) {
-        return;
-    }
+static void tell_screens(const struct sim *sim, const struct facts *facts, struct last_look *last) {
     json_t *screens = read_screens(facts);
     if (screens == NULL) {
         abort();
     }
     tell_changes(sim, facts->leads ? "leader" : "follower", last->screens, screens);
     json_decref(last->screens);
-    *last = (struct last_look){screens, facts->state->event_count, sim->now_us};
+    last->screens = screens;
+}
+
+static void look_at(struct sim *sim, const struct facts *facts, struct last_look *last) {
+    if (facts->state->event_count == last->event_count &&
+        sim->now_us < last->at_us + QUIET_LOOK_EVERY_US) {
+        return;
+    }
+    last->event_count = facts->state->event_count;
+    last->at_us = sim->now_us;
+    if (sim->options.traces_screens) {
+        tell_screens(sim, facts, last);
+    }
+    if (sim->options.judges_agreement) {
+        judge_agreement(sim, facts);
+    }
 }
 
 void screens_look(struct sim *sim) {
-    static struct last_look looks[2]; /* indexed by whether the node leads; a trace has one world */
+    static struct last_look looks[2]; /* indexed by whether the node leads */
     bool has_looked[2] = {};
+    for (size_t i = 0; i < ARRAY_LENGTH(looks) && sim->now_us == 0; i++) {
+        json_decref(looks[i].screens); /* of the last world */
+        looks[i] = (struct last_look){};
+    }
     for (uint32_t i = 0; i < sim->node_count; i++) {
         struct sim_node *node = &sim->nodes[i];
         struct facts facts;

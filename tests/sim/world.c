@@ -329,7 +329,7 @@ static void on_look(void *context) {
     if (sim->set != NULL) {
         set_look(sim->set);
     }
-    if (sim->options.traces_screens) {
+    if (sim->options.traces_screens || sim->options.judges_agreement) {
         screens_look(sim);
     }
     sim_at(sim, sim->now_us + LOOK_EVERY_US, on_look, sim);

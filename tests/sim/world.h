@@ -73,8 +73,8 @@ struct sim_options {
     uint64_t seed;
     uint64_t seconds; /* with faults; then as long as it takes to come to rest */
     bool trace;
-    bool traces_all;     /* in a night, whose trace otherwise leaves the nodes' work out */
-    bool traces_screens; /* screens.h */
+    bool traces_all; /* in a night, whose trace otherwise leaves the nodes' work out */
+    bool traces_screens, judges_agreement; /* screens.h */
     /* a smaller world, as --shrink finds it */
     bool without[SIM_FAULT_COUNT];
     bool small;             /* three nodes, one service, one zone */

@@ -60,6 +60,31 @@ MUTANTS |= {
         replace("users_say", "predicates[worst]);", "predicates[USERS_SERVED]);"),
         options=("--nights",),
     ),
+    "promise-unready": Mutant(
+        "status promises a time for a failover that `ready` fails",
+        ["the screens agree on whether a failover would work"],
+        replace("outlook_judge_forecast", "outlook->readiness.verdict != READINESS_FAILS", "true"),
+        options=("--agreement",),
+    ),
+    "own-countdown": Mutant(
+        "an alarm announces a failover that status calls blocked",
+        ["the screens agree on whether a failover is coming"],
+        replace("concern_suspect", "concern_describe_outage(facts, concern);",
+                "concern_describe_outage(facts, concern); concern->announces = true;"),
+        options=("--agreement",),
+    ),
+    "own-destination": Mutant(
+        "status names the home region as the destination",
+        ["the screens agree on a failover's destination"],
+        replace("status_of_service", "outlook_destination(state, outlook)", "spec->home"),
+        options=("--agreement",),
+    ),
+    "own-time": Mutant(
+        "an alarm gives people five seconds more for a veto than status",
+        ["the screens agree on a failover's time"],
+        replace("concern_describe_outage", "facts->wall_ms + next->soonest_ms", "facts->wall_ms + next->soonest_ms + 5000"),
+        options=("--agreement",),
+    ),
     "never-wakes": Mutant(
         "no page about an outage is urgent",
         ["somebody is woken"],
