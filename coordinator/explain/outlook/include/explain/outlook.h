@@ -125,7 +125,7 @@ struct errors_outlook {
     struct advised_move switchover; /* that order, unless there is a doubt */
 };
 
-struct outlook {
+struct outlook { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by subject */
     uint32_t service;
     enum service_state state;
 
