@@ -1,7 +1,6 @@
 /* Builds the command for an operation that a person or a runbook orders (core/order.h). */
 #include "core/order.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "base/text.h"
@@ -120,11 +119,10 @@ bool order_of_run(const struct state *state, const struct policy_input *input,
         return false;
     }
     uint32_t failing = gates_failing(ret->gates);
-    if (failing != 0) {
-        (void)snprintf(why, REASON_SIZE, "gate %s fails",
-                       gate_word((enum gate)__builtin_ctz(failing)));
-        return false;
-    }
     why[0] = '\0';
-    return true;
+    if (failing != 0) {
+        (void)text_append(why, REASON_SIZE, "gate %s fails",
+                          gate_word((enum gate)__builtin_ctz(failing)));
+    }
+    return failing == 0;
 }
