@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "test.h"
+#include "golden.h"
 #include "explain/ready.h"
 #include "explain/rehearsal.h"
 #include "base/text.h"
@@ -53,7 +54,7 @@ static void expect_row(const char *what, const char *result, const char *value) 
     json_t *row;
     json_array_foreach(at("rows"), i, row) {
         if (text_equal(field(row, "what"), what)) {
-            assert_string_equal(field(row, "value"), value);
+            assert_text_equal(field(row, "value"), value);
             assert_string_equal(field(row, "result"), result);
             return;
         }
@@ -135,9 +136,8 @@ TEST(test_the_dying_vote_does_not_count, WELL) {
     (void)TEXT_COPY(group.reports[EU]->opinions[0][WEST].worst_check, "api");
     (void)TEXT_COPY(group.reports[EU]->opinions[0][WEST].worst_code, "status");
     assert_false(is_ready());
-    expect_row("target_healthy", "FAIL",
-               "votes 1 without us-east-1; n3 sees us-west-2 down (check api: status)");
-    expect_text("summary", "nocturnal could not be moved to us-west-2 if us-east-1 died now.");
+    expect_row("target_healthy", "FAIL", golden(1));
+    expect_text("summary", golden(2));
     expect_if_active_died("blocked: target_healthy");
 }
 
@@ -149,11 +149,8 @@ TEST(test_the_dying_node_is_not_needed, WELL) {
 TEST(test_a_survivor_that_cannot_judge, WELL) {
     assert_int_equal(group_opinion(&group, EU, EAST, OPINION_UNKNOWN), CORE_OK);
     assert_false(is_ready());
-    expect_row("observers", "FAIL",
-               "too few without us-east-1; n3 can't tell whether us-east-1 is up");
-    expect_text(
-        "summary",
-        "nocturnal could not be moved to us-west-2 now by itself; a person still can move it.");
+    expect_row("observers", "FAIL", golden(1));
+    expect_text("summary", golden(2));
 }
 
 TEST(test_the_survivors_choose_the_target, WELL) {
@@ -187,8 +184,7 @@ TEST(test_a_voter_that_is_dead_already, WELL) {
     gone(X1);
     tell();
     assert_false(is_ready());
-    expect_row("mongo_majority", "FAIL",
-               "2 without us-east-1; no survivor gets an answer from x1:27017");
+    expect_row("mongo_majority", "FAIL", golden(1));
     expect_if_active_died("blocked: mongo_majority");
 }
 
@@ -198,8 +194,7 @@ TEST(test_a_voter_that_only_the_dying_node_reaches, WELL) {
     expect_no_doubt();
     mongo_lose(&group.reports[EU]->mongo[0], X1, 25000);
     assert_false(is_ready());
-    expect_row("mongo_majority", "FAIL",
-               "2 without us-east-1; no survivor gets an answer from x1:27017");
+    expect_row("mongo_majority", "FAIL", golden(1));
 }
 
 TEST(test_a_primary_that_only_the_dying_node_reaches, WELL) {
@@ -223,8 +218,7 @@ TEST(test_members_that_are_cut_apart, WELL) {
     set.members[X1].unheard = BIT(W1) | BIT(W2);
     tell();
     assert_false(is_ready());
-    expect_row("mongo_majority", "FAIL",
-               "2 without us-east-1; the member to promote doesn't reach x1:27017");
+    expect_row("mongo_majority", "FAIL", golden(1));
     expect_row("mongo links", "warning", "w1:27017 and x1:27017 don't reach each other");
     expect_if_active_died("blocked: mongo_majority");
 }
@@ -329,9 +323,7 @@ TEST(test_a_needed_voter_that_has_fallen_behind, WELL) {
     set.members[X1].hidden = true;
     let_lag(X1, 20);
     assert_true(is_ready());
-    expect_row("mongo voter lag", "warning",
-               "x1:27017 lags by 20s, and without us-east-1 majority writes and the move would "
-               "wait for it. Check its disk, its load and its sync source");
+    expect_row("mongo voter lag", "warning", golden(1));
     set.write_age_ms = MONGO_AGE_NEVER; /* an idle set may write only every 20 s */
     tell();
     assert_false(warns_of_a_voter());
@@ -381,9 +373,7 @@ TEST(test_a_voter_without_a_region, WELL) {
     gone(X1);
     tell();
     assert_true(is_ready());
-    expect_row("mongo tags", "warning",
-               "the move needs e2:27017, which may stand in us-east-1: its tag `region` names no "
-               "region of the spec");
+    expect_row("mongo tags", "warning", golden(1));
 }
 
 TEST(test_services_compete_for_room, WELL) {
@@ -396,8 +386,7 @@ TEST(test_services_compete_for_room, WELL) {
     spec->regions[WEST].max_active = 1;
     reopen(spec, three_regions);
     assert_true(is_ready());
-    expect_row("room", "warning",
-               "2 services would leave us-east-1, and the targets have room for 1 (`max_active`)");
+    expect_row("room", "warning", golden(1));
     (void)spec_add_region(spec, "us-east-2");
     reopen(spec, three_regions);
     expect_no_doubt();
@@ -409,16 +398,13 @@ TEST(test_a_peak_that_was_never_read, WELL) {
     copies[EAST] = (struct copies_facts){.read_ms = 1, .words = "Forbidden"};
     copies[WEST] = (struct copies_facts){.known = true, .asked = 2, .ready = 2, .words = ""};
     assert_true(is_ready());
-    expect_row(
-        "peak app", "warning",
-        "the peak in us-east-1 was never recorded, so a move would ask for only 1: Forbidden");
+    expect_row("peak app", "warning", golden(1));
     app->replicas = 12;
     expect_no_doubt();
     app->replicas = 0;
     group_service(&group)->peaks[0] = 13;
     assert_true(is_ready());
-    expect_row("peak app", "warning",
-               "the peak of 13 may be out of date, as us-east-1 can't be read: Forbidden");
+    expect_row("peak app", "warning", golden(2));
     copies[EAST] = (struct copies_facts){.known = true, .asked = 12, .ready = 12, .words = ""};
     expect_no_doubt(); /* that a move will raise copies is no warning */
     copies[WEST].caution = "the quota is small";
@@ -426,8 +412,7 @@ TEST(test_a_peak_that_was_never_read, WELL) {
     copies[WEST].words = "no answer";
     assert_true(is_ready());
     expect_row("raise app", "warning", "in us-west-2, the quota is small");
-    expect_row("capacity app", "warning",
-               "us-west-2 has ? of the 13 copies that it needs (read 0s ago): no answer");
+    expect_row("capacity app", "warning", golden(3));
 }
 
 static void run_copies(uint32_t region, uint32_t asked, uint32_t ready) {
@@ -457,16 +442,11 @@ TEST(test_an_active_region_without_copies, WELL) {
     run_copies(EAST, 0, 0);
     run_copies(WEST, 0, 0);
     assert_true(is_ready());
-    expect_row("replicas app", "warning",
-               "us-east-1 passes its checks with 0 of 0 copies ready, so something else may serve "
-               "there, and a move would ask for 1. Name the object that runs the service, or set "
-               "`replicas` if this one is only idle");
+    expect_row("replicas app", "warning", golden(1));
     group_service(&group)->peaks[0] = 6;
     run_copies(EAST, 6, 0);
     assert_true(is_ready());
-    expect_row("replicas app", "warning",
-               "us-east-1 passes its checks with 0 of 6 copies ready, so something else may serve "
-               "there, and a move would ask for 6. Name the object that runs the service");
+    expect_row("replicas app", "warning", golden(2));
     copies[EAST].lacks_ready = true;
     expect_no_doubt();
     /* At night, an autoscaler runs fewer copies than the standby has. */
@@ -490,9 +470,7 @@ TEST(test_a_standby_whose_copies_are_not_ready, WELL) {
     run_copies(EAST, 6, 6);
     run_copies(WEST, 2, 0);
     assert_true(is_ready());
-    expect_row("raise app", "warning",
-               "in us-west-2, none of 2 copies is ready, and a move would wait for them. Check "
-               "that they start, and that their probes don't depend on /active or /lease");
+    expect_row("raise app", "warning", golden(1));
     copies[WEST].lacks_ready = true;
     expect_no_doubt();
     run_copies(WEST, 2, 1);
@@ -510,10 +488,7 @@ TEST(test_an_idle_worker, WELL) {
     expect_no_doubt();
     group_service(&group)->peaks[1] = 0;
     assert_true(is_ready());
-    expect_row("replicas worker", "warning",
-               "us-east-1 passes its checks with 0 of 0 copies ready, so something else may serve "
-               "there, and a move would ask for 1. Name the object that runs the service, or set "
-               "`replicas` if this one is only idle");
+    expect_row("replicas worker", "warning", golden(1));
     group.state->spec.services[0].capacity[1].minimum = 4;
     expect_no_doubt();
 }
@@ -527,9 +502,7 @@ TEST(test_a_fixed_number_far_below_the_active_region, WELL) {
     expect_no_doubt();
     app->replicas = 19;
     assert_true(is_ready());
-    expect_row("replicas app", "warning",
-               "a move would ask for 19, but us-east-1 has lately run 40, so the load may be too "
-               "much. Raise `replicas`, or write `replicas: match`");
+    expect_row("replicas app", "warning", golden(1));
     run_copies(WEST, 40, 40); /* a move lowers nothing */
     expect_no_doubt();
 }
@@ -553,15 +526,12 @@ TEST(test_a_restart_that_would_be_refused, WELL) {
     expect_no_doubt();
     steps[0].copies = 3;
     assert_true(is_ready());
-    expect_row("restart", "warning",
-               "again, step 2: restart app would fail in us-east-1: its maxUnavailable would end "
-               "every pod at once. Lower that number, or add `outage: accept` to the step");
+    expect_row("restart", "warning", golden(1));
     steps[1].outage = RUN_OUTAGE_ACCEPT;
     expect_no_doubt();
     copies[WEST].restart.obstacle = "OnDelete";
     assert_true(is_ready());
-    expect_row("restart", "warning",
-               "again, step 2: restart app would fail in us-west-2: OnDelete");
+    expect_row("restart", "warning", golden(2));
 }
 
 TEST(test_the_last_week_of_a_certificate, WELL) {
@@ -576,9 +546,7 @@ TEST(test_a_survivor_with_a_full_disk, WELL) {
     expect_no_doubt();
     group.reports[EU]->disk_is_full = true;
     assert_true(is_ready());
-    expect_row("disk", "warning",
-               "the disk of n3 is full, and the node may stop during the move: make room in its "
-               "data directory");
+    expect_row("disk", "warning", golden(1));
 }
 
 TEST(test_control_hosts_that_die_with_the_region, WELL) {
@@ -587,9 +555,7 @@ TEST(test_control_hosts_that_die_with_the_region, WELL) {
     expect_no_doubt();
     group.reports[EU]->abstains_without = BIT(EAST);
     assert_true(is_ready());
-    expect_row("control", "warning",
-               "n3 would not vote: most of its `control` hosts are in us-east-1. Name hosts in "
-               "regions where no service runs");
+    expect_row("control", "warning", golden(1));
 }
 
 /* The west has two nodes, and its vote needs both. */
