@@ -82,6 +82,7 @@ struct copies_facts facts_read_copies(const struct facts *facts, uint32_t servic
                                  .restart = found.restart,
                                  .asked = found.asked,
                                  .ready = found.ready,
+                                 .least = found.least,
                                  .scales_to = found.scales_to,
                                  .known = found.known,
                                  .are_workers = found.are_workers,
@@ -100,6 +101,7 @@ struct latch_facts facts_read_latch(const struct facts *facts, uint32_t service)
         .write_ms = found.write_ms,
         .write_error = reduce(open, service, advice_ready, found.write_error),
         .checks_ms = found.checks_ms,
+        .follows_ms = found.follows_ms,
         .checks_problem = reduce(open, service, advice_ready, found.checks_problem),
         .checks_error = reduce(open, service, advice_ready, found.checks_error)};
 }

@@ -6,6 +6,7 @@
 #include "test.h"
 #include "golden.h"
 #include "base/text.h"
+#include "explain/page.h"
 #include "explain/ready.h"
 #include "shown.h"
 
@@ -297,6 +298,18 @@ TEST(test_the_latch_moves_users_while_route_53_is_silent, PROMISED) {
     expect_promise("about 6s");
     pass(6);
     expect_promise(NULL);
+}
+
+TEST(test_the_http_port_makes_the_same_promise, PROMISED) {
+    struct facts facts;
+    spec_add_latch(&group.state->spec);
+    group_service(&group)->armed = true;
+    look(&facts);
+    scene_read_latch(&facts, (struct latch_facts){.follows_ms = 20000});
+    keep(document_status(&facts));
+    expect_text("services.0.served.text", "about 72s");
+    keep(document_status_for_http(&facts));
+    expect_text("services.0.served.text", "about 72s");
 }
 
 #define SERVER_ON_TOP ", plus the time for DNS changes to work again"
