@@ -230,9 +230,8 @@ static void read_refusal(const struct aws_service *service, struct aws_reply *re
         aws_error_read(http->status, http->body, http->body_size_bytes, refusal);
     }
     reply->outcome = AWS_REFUSED;
-    error_fill(&reply->error, aws_error_code(refusal->class), "%s%s%s", refusal->code,
-               refusal->code[0] == '\0' ? "" : ": ", refusal->message);
-    (void)text_clean(reply->error.message);
+    struct marked_text words = aws_error_words(refusal);
+    error_fill(&reply->error, aws_error_code(refusal->class), MARKED, MARKED_ARGS(words));
 }
 
 static void send_with_keys(void *context, const struct error *error, const struct aws_keys *keys);

@@ -154,10 +154,10 @@ static void clean(long status, struct aws_error *error) {
     /* The HTTP port shows only the code of an error. If the reply has none, the status takes its
      * place before the message. */
     if (error->code[0] == '\0' || error->message[0] == '\0') {
-        char message[sizeof error->message] = "";
-        (void)TEXT_APPEND(message, "HTTP status %ld%s%s", status,
-                          error->message[0] == '\0' ? "" : ": ", error->message);
-        (void)TEXT_COPY(error->message, text_clean(message));
+        struct marked_text message = marked_format(
+            "HTTP status %ld%-s%s", status, error->message[0] == '\0' ? "" : ": ", error->message);
+        (void)TEXT_COPY(error->message, message.whole);
+        error->own_length = message.own_length;
     }
 }
 
@@ -192,6 +192,13 @@ void aws_error_read_json(long status, const char *body, size_t size_bytes,
                                : classify(status, CODE_IN_HEADER, "");
     }
     json_decref(root);
+}
+
+struct marked_text aws_error_words(const struct aws_error *error) {
+    struct marked_text code = marked_code(error->code);
+    struct marked_text message = marked_from(error->message, error->own_length);
+    return marked_format(MARKED "%-s" MARKED, MARKED_ARGS(code), marked_is_empty(&code) ? "" : ": ",
+                         MARKED_ARGS(message));
 }
 
 enum error_code aws_error_code(enum aws_error_class class) {

@@ -48,7 +48,7 @@ static void on_page(void *context, const struct aws_reply *reply) {
                                          http->body_size_bytes, &error);
     } else if (http->status == 301 ||
                text_equal(reply->refusal.code, "AuthorizationHeaderMalformed")) {
-        error_fill(&error, ERROR_INVALID, "the bucket is not in %s: correct `region`",
+        error_fill(&error, ERROR_INVALID, "the bucket is not in %-s: correct `region`",
                    backup->region);
     } else if (text_equal(reply->refusal.code, "AccessDenied")) {
         error_fill(&error, ERROR_DENIED, "AccessDenied: allow s3:ListBucket on the bucket");

@@ -9,8 +9,8 @@
 
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 
-constexpr size_t FORMAT_SIZE = 512;
-constexpr size_t CODE_MAX = 48;
+static constexpr size_t FORMAT_SIZE = 512;
+static constexpr size_t CODE_MAX = 48;
 
 /* Returns the length of the text that the first `count` bytes of the format make. */
 static size_t length_of_start(const char *format, size_t count, va_list arguments) {

@@ -177,12 +177,13 @@ static DEFINE_TABLE(step_command_table, struct command_step, step_command,
     ROW_ENUM(struct command_step, outcome, STEP_PHASE_COUNT),
     ROW_TEXT(struct command_step, fence),
     ROW_TEXT(struct command_step, change_id),
-    ROW_TEXT(struct command_step, detail),
+    ROW_MARKED_TEXT(struct command_step, detail),
     ROW_MESSAGE(struct command_step, before, blob_table),
     ROW_MESSAGE(struct command_step, after, blob_table),
     ROW_COUNTED(struct command_step, left_out, left_out_count, left_out_table),
     ROW_INDEX(struct command_step, forced_version),
     ROW_ENUM(struct command_step, cause, STEP_CAUSE_COUNT),
+    ROW_OWN_LENGTH(struct command_step, detail),
 );
 
 static DEFINE_TABLE(halt_table, MEMBER(halt), halt_command,
@@ -255,11 +256,12 @@ static DEFINE_TABLE(run_step_command_table, struct command_run_step, run_step_co
     ROW_INDEX(struct command_run_step, number),
     ROW_NUMBER(struct command_run_step, step, RUN_STEP_MAX - 1),
     ROW_ENUM(struct command_run_step, phase, RUN_STEP_PHASE_COUNT),
-    ROW_TEXT(struct command_run_step, detail),
+    ROW_MARKED_TEXT(struct command_run_step, detail),
     ROW_ID(struct command_run_step, node_id),
     ROW_INDEX(struct command_run_step, boot),
     ROW_MESSAGE(struct command_run_step, move, move_command_table),
     ROW_BOOL(struct command_run_step, has_begun),
+    ROW_OWN_LENGTH(struct command_run_step, detail),
 );
 
 static DEFINE_TABLE(slot_table, struct command_slot, slot_command,

@@ -16,7 +16,8 @@ static DEFINE_TABLE(report_program_table, struct report_program, report_program,
     ROW_NUMBER(struct report_program, step, RUN_STEP_MAX - 1),
     ROW_ANY(struct report_program, retry),
     ROW_ENUM(struct report_program, phase, RUN_STEP_PHASE_COUNT),
-    ROW_TEXT(struct report_program, detail),
+    ROW_MARKED_TEXT(struct report_program, detail),
+    ROW_OWN_LENGTH(struct report_program, detail),
 );
 
 static DEFINE_TABLE(report_program_fault_table, struct report_program_fault, report_program_fault,

@@ -97,6 +97,6 @@ const struct node *run_silent_node(const struct state *state, const struct run *
     const struct run_step *step = &run->steps[run->step];
     const struct node *node = run_step_node(state, step);
     bool end_is_unreported = step->phase == RUN_STEP_STARTED || step->phase == RUN_STEP_UNKNOWN ||
-                             text_equal(step->detail, WORDS_ABORTED);
+                             text_equal(step->detail.whole, WORDS_ABORTED);
     return node != NULL && node->expired && end_is_unreported ? node : NULL;
 }

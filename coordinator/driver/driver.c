@@ -57,10 +57,10 @@ void driver_describe_copies(struct capacity_seen *seen, const char *more) {
         (void)snprintf(floor, sizeof floor, ", an autoscaler keeps at least %" PRIu32,
                        copies->floor);
     }
-    (void)snprintf(seen->words, sizeof seen->words, "%" PRIu32 " asked for, %s ready%s%s%s%.140s",
-                   copies->asked, ready, floor, more, copies->obstacle[0] == '\0' ? "" : ": ",
-                   copies->obstacle);
-    (void)text_clean(seen->words);
+    struct marked_text obstacle = marked_cut(copies->obstacle, 140);
+    seen->words = marked_format("%" PRIu32 " asked for, %-s ready%-s%-s%-s" MARKED, copies->asked,
+                                ready, floor, more, marked_is_empty(&copies->obstacle) ? "" : ": ",
+                                MARKED_ARGS(obstacle));
 }
 
 void driver_caution(struct capacity_seen *seen, const char *format, ...) {

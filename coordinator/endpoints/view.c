@@ -10,7 +10,6 @@
 #include "explain/page.h"
 #include "base/text.h"
 #include "explain/document_memory.h"
-#include "explain/open_facts.h"
 
 struct view_text *view_text_create(const char *bytes, size_t size_bytes) {
     struct view_text *text = malloc(sizeof *text + size_bytes);
@@ -49,11 +48,10 @@ static struct view_text *render_status(const struct facts *facts) {
 
 static struct view_text *render_metrics(const struct metrics *metrics, const struct facts *facts) {
     struct buffer out;
-    struct open_facts open;
+    const struct facts shown = facts_for_http(facts);
     struct view_text *text = NULL;
     buffer_init(&out, METRICS_TEXT_MAX_BYTES);
-    metrics_render(metrics, open_facts_init(&open, facts), &out);
-    open_facts_finish(&open);
+    metrics_render(metrics, &shown, &out);
     if (!out.failed && out.data != NULL) {
         text = view_text_create(out.data, out.size_bytes);
     }

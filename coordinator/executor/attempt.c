@@ -32,8 +32,9 @@ static void on_attempt_proposed(void *context, enum error_code error, enum core_
     if (late && step_is(task_step(task, service)->kind, CLASS_ONCE)) {
         /* This step gets only one attempt. End it now, so that nobody waits for a request that was
          * never sent. */
-        task_propose_outcome(task, service, STEP_UNKNOWN,
-                             "nothing was sent: committing the attempt took too long");
+        task_propose_outcome(
+            task, service, STEP_UNKNOWN,
+            marked_format("nothing was sent: committing the attempt took too long"));
         return;
     }
     if (late || task_is_cancelled(task, service)) {
@@ -89,10 +90,10 @@ bool task_end_if_records_must_stay(struct task *task, uint32_t service,
     if (region == NONE_INDEX || !move_keeps_users_in(state, service, region)) {
         return false;
     }
-    char why[REASON_SIZE];
-    (void)snprintf(why, sizeof why, "the records point to %s, and stay there while %s is down",
-                   state->spec.regions[region].name,
-                   state->spec.regions[state->services[service].execution.to].name);
+    struct marked_text why =
+        marked_format("the records point to %-s, and stay there while %-s is down",
+                      state->spec.regions[region].name,
+                      state->spec.regions[state->services[service].execution.to].name);
     task_end_in_trouble(task, why);
     return true;
 }

@@ -76,26 +76,26 @@ static void schedule_next_read(struct task *task) {
 
 /* Ends the task's round after a failure. The next round starts after at least a second, which is
  * the pause that a busy API server asks for (Retry-After). */
-static void end_round_with_back_off(struct task *task, const char *trouble) {
+static void end_round_with_back_off(struct task *task, struct marked_text trouble) {
     task->delay_ms = task->delay_ms < TROUBLE_AGAIN_MS ? TROUBLE_AGAIN_MS : task->delay_ms;
     task_end_in_trouble(task, trouble);
 }
 
 /* Writes a text such as "6 of 12 ready: exceeded quota ...". */
-static void describe_copies(const struct driver_copies *copies, uint32_t wanted, char *text,
-                            size_t size) {
+static struct marked_text describe_copies(const struct driver_copies *copies, uint32_t wanted) {
     char ready[16] = "?";
     if (!copies->lacks_ready) {
         (void)snprintf(ready, sizeof ready, "%" PRIu32, copies->ready);
     }
-    (void)snprintf(text, size, "%s of %" PRIu32 " ready%s%.180s", ready, wanted,
-                   copies->obstacle[0] == '\0' ? "" : ": ", copies->obstacle);
+    return marked_format("%-s of %" PRIu32 " ready%-s" MARKED, ready, wanted,
+                         marked_is_empty(&copies->obstacle) ? "" : ": ",
+                         MARKED_ARGS(marked_cut(copies->obstacle, 180)));
 }
 
 /* Ends the step without success. The outcome is "unknown" if a request was attempted, and otherwise
  * "refused". An attempted request may still change the number of replicas later, which is
  * harmless. */
-static void give_up_step(struct task *task, uint32_t service, const char *why) {
+static void give_up_step(struct task *task, uint32_t service, struct marked_text why) {
     bool sent = task_step(task, service)->attempts > 0;
     task_propose_outcome(task, service, sent ? STEP_UNKNOWN : STEP_REFUSED, why);
 }
@@ -126,17 +126,15 @@ static void raise_again(struct task *task, uint32_t service, const struct capaci
     const char *manager = seen->copies.manager[0] == '\0' ? "somebody" : seen->copies.manager;
     if (since_ms < (is_set_back ? UNDONE_AGAIN_MS : TASK_ACT_AGAIN_MS)) {
         if (is_set_back) {
-            (void)snprintf(task->trouble, sizeof task->trouble, "set back by %.60s: %.180s",
-                           manager, seen->words);
+            task->trouble = marked_format("set back by %.60s: %.180s", manager, seen->words.whole);
         } else {
-            (void)TEXT_COPY(task->trouble, seen->words);
+            task->trouble = seen->words;
         }
         schedule_next_read(task);
     } else if (task->raises > RAISE_AGAIN_MAX) {
-        char why[REASON_SIZE];
-        (void)snprintf(why, sizeof why,
-                       "%.60s sets the number back to %" PRIu32 ", and wins: raise it there",
-                       manager, seen->copies.asked);
+        struct marked_text why =
+            marked_format("%.60s sets the number back to %" PRIu32 ", and wins: raise it there",
+                          manager, seen->copies.asked);
         give_up_step(task, service, why);
     } else {
         task_attempt(task, service, task_change_capacity);
@@ -158,20 +156,19 @@ static void await_copies(struct task *task, uint32_t service, const struct capac
 static void continue_scaling_up(struct task *task, uint32_t service,
                                 const struct capacity_seen *seen) {
     const struct step *step = task_step(task, service);
-    char words[REASON_SIZE];
-    describe_copies(&seen->copies, step->number, words, sizeof words);
+    struct marked_text words = describe_copies(&seen->copies, step->number);
     if (step->attempts == 0) {
         /* Send the first request even if the target is already set to enough replicas. An earlier
          * request to scale down may still be under way, and this request must supersede it. */
         task_attempt(task, service, task_change_capacity);
     } else if (seen->holds && seen->copies.ready >= step->number) {
-        task->trouble[0] = '\0';
+        task->trouble = MARKED_EMPTY;
         task_propose_outcome(task, service, STEP_DONE, words);
     } else if (task_tried_ms(task) >
                capacity_of(task, service, task->step)->ready_within_ms + RAISE_FOR_MS) {
         give_up_step(task, service, task->refusals > 0 ? task->trouble : words);
     } else if (seen->holds) {
-        (void)TEXT_COPY(task->trouble, words);
+        task->trouble = words;
         await_copies(task, service, seen);
     } else {
         raise_again(task, service, seen);
@@ -187,14 +184,14 @@ bool task_holds_lowering(struct task *task, uint32_t service) {
                                               execution->to, why);
     if (use == DNS_IS_UNREAD && waited_ms < DNS_READ_MS) {
         task_begin(task);
-        (void)TEXT_COPY(task->trouble, why);
+        task->trouble = marked_format("%s", why);
         task_end(task, TASK_WAIT_MS);
         return true;
     }
     /* A person may know where users are although DNS can't be read. Noctua doesn't. */
     if (use == DNS_LEADS_THERE || (use != DNS_LEADS_HOME && execution->is_of_try)) {
         task_begin(task);
-        task_propose_outcome(task, service, STEP_REFUSED, why);
+        task_propose_outcome(task, service, STEP_REFUSED, marked_format("%s", why));
         return true;
     }
     return false;
@@ -204,7 +201,7 @@ bool task_holds_lowering(struct task *task, uint32_t service) {
 static void continue_scaling_down(struct task *task, uint32_t service,
                                   const struct capacity_seen *seen) {
     if (seen->holds) {
-        task->trouble[0] = '\0';
+        task->trouble = MARKED_EMPTY;
         task_propose_outcome(task, service, STEP_DONE, seen->words);
     } else if (task->force_failed || task_tried_ms(task) > LOWER_SHOWS_MS) {
         task_propose_outcome(task, service, STEP_UNKNOWN,
@@ -216,7 +213,7 @@ static void continue_scaling_down(struct task *task, uint32_t service,
 
 static bool copies_are_alike(const struct driver_copies *a, const struct driver_copies *b) {
     return a->asked == b->asked && a->ready == b->ready && a->floor == b->floor &&
-           text_equal(a->obstacle, b->obstacle);
+           text_equal(a->obstacle.whole, b->obstacle.whole);
 }
 
 static void on_capacity_read(void *context, const struct error *error,
@@ -236,16 +233,16 @@ static void on_capacity_read(void *context, const struct error *error,
                    : capacity_of(task, service, task->step)->ready_within_ms + RAISE_FOR_MS;
         task->is_refused = !silent;
         if (task_tried_ms(task) > limit_ms) {
-            give_up_step(task, service, error->message);
+            give_up_step(task, service, error_marked(error));
         } else {
-            end_round_with_back_off(task, error->message);
+            end_round_with_back_off(task, error_marked(error));
         }
         return;
     }
     if (task->heard_ms == 0 || !copies_are_alike(&task->copies, &seen->copies)) {
         LOG_EVENT(TARGET_READ, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
                   LOG_TEXT("step", step->name), LOG_TEXT("fence", ""),
-                  LOG_U64("action", seen->holds), LOG_TEXT("why", seen->words));
+                  LOG_U64("action", seen->holds), LOG_TEXT("why", seen->words.whole));
     }
     bool has_grown = seen->copies.ready > task->copies.ready;
     task->heard_ms = executor_now(task->executor);
@@ -286,7 +283,7 @@ static void on_capacity_changed(void *context, const struct driver_sent *sent) {
     struct task *task = context;
     uint32_t service;
     LOG_EVENT(EFFECT_SENT, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
-              LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
+              LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message.whole));
     if (sent->reply == DRIVER_REPLY_ACCEPTED) {
         TEST_POINT("after-reply");
         task->delay_ms = 0;
@@ -445,36 +442,36 @@ static bool is_all_ready(const struct task *waiting, const struct step *step, ui
 }
 
 /* Appends a text such as "app: 6 of 12 ready" for the step `scale` with index i. */
-static void describe_missing(const struct task *waiting, uint32_t service, uint32_t i, char *text,
-                             size_t size) {
+static void describe_missing(const struct task *waiting, uint32_t service, uint32_t i,
+                             struct marked_text *text) {
     const struct state *state = executor_state(waiting->executor);
     const struct step *step = &state->services[service].execution.steps[i];
     const struct task *task = task_beside(waiting, i);
-    char copies[REASON_SIZE];
-    const char *why = step_is_ended(step->phase) ? step->detail : task != NULL ? task->trouble : "";
+    struct marked_text why = step_is_ended(step->phase) ? step->detail
+                             : task != NULL             ? task->trouble
+                                                        : MARKED_EMPTY;
     /* A try is made to find the cause, such as a refused request. A move shows its progress. */
     bool seeks_cause = state->services[service].execution.kind == EXECUTION_TRY;
-    if (task != NULL && task->heard_ms != 0 && !(seeks_cause && why[0] != '\0')) {
-        describe_copies(&task->copies, step->number, copies, sizeof copies);
-        why = copies;
+    if (task != NULL && task->heard_ms != 0 && !(seeks_cause && !marked_is_empty(&why))) {
+        why = describe_copies(&task->copies, step->number);
+    } else if (marked_is_empty(&why)) {
+        why = marked_format("no answer yet");
     }
-    (void)text_append(text, size, "%s%s: %.*s", text[0] == '\0' ? "" : "; ",
-                      capacity_of(waiting, service, i)->name, seeks_cause ? REASON_SIZE : 100,
-                      why[0] == '\0' ? "no answer yet" : why);
-    (void)text_clean(text);
+    marked_append(text, "%-s%-s: " MARKED, marked_is_empty(text) ? "" : "; ",
+                  capacity_of(waiting, service, i)->name,
+                  MARKED_ARGS(seeks_cause ? why : marked_cut(why, 100)));
 }
 
 /* Appends which check fails in the region of the open try, and why. */
 static void say_failing_check(const struct executor *executor, uint32_t service,
-                              char text[REASON_SIZE]) {
+                              struct marked_text *text) {
     const struct state *state = executor_state(executor);
     struct policy_input input;
     executor->options.policy_input(executor->options.context, &input);
     const struct report_opinion *worst =
         reports_worst_opinion(state, &input, service, state->services[service].execution.to);
     if (worst != NULL) {
-        (void)text_append(text, REASON_SIZE, ": %s: %s", worst->worst_check, worst->worst_code);
-        (void)text_clean(text);
+        marked_append(text, ": %s: %s", worst->worst_check, worst->worst_code);
     }
 }
 
@@ -482,7 +479,8 @@ static void say_failing_check(const struct executor *executor, uint32_t service,
  * done. But capacity_objection may give a reason why the move must not go on, for example that a
  * cold standby's checks don't pass. The step then keeps waiting, and may end as refused once `late`
  * is true, which means that the spec's `ready_within` has passed. */
-static void end_waiting(struct task *task, uint32_t service, bool late, const char *missing) {
+static void end_waiting(struct task *task, uint32_t service, bool late,
+                        struct marked_text missing) {
     const struct state *state = executor_state(task->executor);
     const struct service *s = &state->services[service];
     const char *objection = capacity_objection(state, service);
@@ -492,17 +490,16 @@ static void end_waiting(struct task *task, uint32_t service, bool late, const ch
      * recovered. */
     bool may_end = !s->execution.automatic || region_is_steady(state, service, s->active);
     if (objection == NULL) {
-        task->trouble[0] = '\0';
+        task->trouble = MARKED_EMPTY;
         task_propose_outcome(task, service, STEP_DONE, missing);
     } else if (late && may_end) {
-        char why[REASON_SIZE];
-        (void)TEXT_COPY(why, objection);
+        struct marked_text why = marked_format("%-s", objection);
         if (s->execution.kind == EXECUTION_TRY) {
-            say_failing_check(task->executor, service, why);
+            say_failing_check(task->executor, service, &why);
         }
         task_propose_outcome(task, service, STEP_REFUSED, why);
     } else {
-        (void)TEXT_COPY(task->trouble, objection);
+        task->trouble = marked_format("%-s", objection);
         task_end(task, TASK_WAIT_MS);
     }
 }
@@ -515,7 +512,7 @@ void task_await_capacity(struct task *task, uint32_t service) {
     bool all_ready = true;
     uint64_t waited_ms = time_waited_ms(task, service);
     uint32_t rising = 0, hopeless = 0;
-    char missing[REASON_SIZE] = "";
+    struct marked_text missing = {0};
     for (uint32_t i = 0; i < execution->step_count; i++) {
         if (execution->steps[i].kind != STEP_SCALE) {
             continue;
@@ -526,13 +523,14 @@ void task_await_capacity(struct task *task, uint32_t service) {
         rising += supply == CAPACITY_RISES;
         hopeless += supply == CAPACITY_HOPELESS;
         if (supply != CAPACITY_ENOUGH) {
-            describe_missing(task, service, i, missing, sizeof missing);
+            describe_missing(task, service, i, &missing);
         }
     }
     bool tries_copies = execution->kind == EXECUTION_TRY && !all_ready;
     if (capacity_awaits_checks(state, service) && !tries_copies) {
-        (void)TEXT_APPEND(missing, "%sthe checks of %s don't pass yet",
-                          missing[0] == '\0' ? "" : "; ", state->spec.regions[execution->to].name);
+        marked_append(&missing, "%-sthe checks of %-s don't pass yet",
+                      marked_is_empty(&missing) ? "" : "; ",
+                      state->spec.regions[execution->to].name);
         rising += !late;
     }
     const struct service *s = &state->services[service];
@@ -543,15 +541,16 @@ void task_await_capacity(struct task *task, uint32_t service) {
     if (prepares && hopeless > 0) {
         task_propose_outcome(task, service, STEP_REFUSED, missing);
     } else if (rising > 0 && !users_never_left && !is_allowed) {
-        (void)TEXT_COPY(task->trouble, missing);
+        task->trouble = missing;
         task_end(task, TASK_WAIT_MS);
     } else if (moves && prepares && capacity_awaits_checks(state, service)) {
-        task_propose_outcome(task, service, STEP_REFUSED, CAPACITY_CHECKS_FAIL);
+        task_propose_outcome(task, service, STEP_REFUSED, marked_format(CAPACITY_CHECKS_FAIL));
     } else if (moves && hopeless > 0) {
-        task->trouble[0] = '\0';
+        task->trouble = MARKED_EMPTY;
         task_propose_short(task, service, STEP_CAUSE_TOO_FEW, missing);
     } else {
         end_waiting(task, service, late,
-                    all_ready && missing[0] == '\0' ? "all copies are ready" : missing);
+                    all_ready && marked_is_empty(&missing) ? marked_format("all copies are ready")
+                                                           : missing);
     }
 }

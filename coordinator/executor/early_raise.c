@@ -61,7 +61,7 @@ struct early_raiser {
 
 /* Writes into the table of readings why the request has failed, or "" if it hasn't or is no longer
  * wanted. A request from an earlier suspicion may change only its own words. */
-static void show_trouble(const struct request *request, const char *trouble) {
+static void show_trouble(const struct request *request, struct marked_text trouble) {
     const struct poller *poller = &request->raiser->poller;
     if (!poller->leads) {
         return;
@@ -76,7 +76,7 @@ static void show_trouble(const struct request *request, const char *trouble) {
     if (request->suspect_index == state->services[s].suspect.index ||
         request->suspect_index == reading->raise_suspect_index) {
         reading->raise_suspect_index = request->suspect_index;
-        (void)TEXT_COPY(reading->raise_trouble, trouble);
+        reading->raise_trouble = trouble;
     }
 }
 
@@ -90,16 +90,15 @@ static void on_sent(void *context, const struct driver_sent *sent) {
         return;
     }
     LOG_EVENT(EFFECT_SENT, LOG_TEXT("service", request->service), LOG_TEXT("step", "early-raise"),
-              LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
+              LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message.whole));
     if (sent->reply == DRIVER_REPLY_ACCEPTED) {
-        show_trouble(request, "");
+        show_trouble(request, MARKED_EMPTY);
         request->due_ms =
             request->suspect_index == 0 ? poller_now_ms(poller) + DEFEND_EVERY_MS : UINT64_MAX;
         return;
     }
-    char trouble[REASON_SIZE];
-    (void)snprintf(trouble, sizeof trouble, "the early raise failed: %.230s", sent->message);
-    show_trouble(request, trouble);
+    show_trouble(request,
+                 marked_format("the early raise failed: " MARKED, MARKED_ARGS(sent->message)));
     request->pause_ms = backoff_next_ms(request->pause_ms, AGAIN_FIRST_MS, AGAIN_LONGEST_MS);
     request->due_ms = poller_now_ms(poller) + request->pause_ms;
 }
@@ -166,7 +165,7 @@ static void drop_unwanted(struct poller *poller) {
             request->is_wanted = false;
             link = &request->next;
         } else {
-            show_trouble(request, "");
+            show_trouble(request, MARKED_EMPTY);
             *link = request->next;
             free(request);
         }

@@ -89,7 +89,7 @@ static bool target_matches_adoption(struct task *task, uint32_t service,
     if (step_is_of_set(state, service, task->step)) {
         bool matches = is_settled || reading->database.primary_region == execution->to;
         if (!matches) {
-            error_fill(error, ERROR_CONFLICT, "the replica set's primary isn't in %s (%.120s)",
+            error_fill(error, ERROR_CONFLICT, "the replica set's primary isn't in %-s (%.120s)",
                        state->spec.regions[execution->to].name, reading->summary);
         }
         return matches;
@@ -98,8 +98,8 @@ static bool target_matches_adoption(struct task *task, uint32_t service,
         return (stays && execution->kind == EXECUTION_ADOPT) ||
                latch_matches_region(target, reading, error);
     }
-    if (reading->obstacle[0] != '\0') {
-        error_fill(error, ERROR_CONFLICT, "%s", reading->obstacle);
+    if (!marked_is_empty(&reading->obstacle)) {
+        error_fill(error, ERROR_CONFLICT, MARKED, MARKED_ARGS(reading->obstacle));
         return false;
     }
     if (stays) {
@@ -111,7 +111,7 @@ static bool target_matches_adoption(struct task *task, uint32_t service,
     }
     if (diff[0] != '\0') {
         const char *advice = zone_advise_on_difference(&view);
-        error_fill(error, ERROR_CONFLICT, "the zone doesn't point to %s: %s%s%s",
+        error_fill(error, ERROR_CONFLICT, "the zone doesn't point to %-s: %s%s%s",
                    state->spec.regions[execution->to].name, advice, advice[0] == '\0' ? "" : ": ",
                    diff);
         return false;
@@ -208,13 +208,14 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     }
     if (!reading->fence_present) {
         *ret_cause = STEP_CAUSE_NO_FENCE;
-        return error_set(
-            error, ERROR_NOT_FOUND, "there is no fence %s: run %s first", target_fence_name(target),
-            step->zone == TARGET_NUMBER_OF_LATCH ? ADVICE(dns_prepare, name) : ADVICE(adopt, name));
+        return error_set(error, ERROR_NOT_FOUND, "there is no fence %-s: run %-s first",
+                         target_fence_name(target),
+                         step->zone == TARGET_NUMBER_OF_LATCH ? ADVICE(dns_prepare, name)
+                                                              : ADVICE(adopt, name));
     }
     if (!ours || !text_equal(there.service, name)) {
         *ret_cause = STEP_CAUSE_WRONG_FENCE;
-        return error_set(error, ERROR_CONFLICT, "the fence is another %s: %.150s",
+        return error_set(error, ERROR_CONFLICT, "the fence is another %-s: %.150s",
                          ours ? "service's" : "group's", reading->fence);
     }
     if (!step_kinds[step->kind].has_states) {
@@ -222,8 +223,8 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     }
     struct blob desired;
     char diff[REASON_SIZE];
-    if (reading->obstacle[0] != '\0') {
-        return error_set(error, ERROR_CONFLICT, "%.200s", reading->obstacle);
+    if (!marked_is_empty(&reading->obstacle)) {
+        return error_set(error, ERROR_CONFLICT, MARKED, MARKED_ARGS(reading->obstacle));
     }
     const struct zone_view view = {state, service, step->zone, &target->zone, reading};
     if (!repair_still_applies(&view)) {
@@ -238,7 +239,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     if (code == ERROR_OK) {
         copy_blob(&fields->before, &reading->state);
         copy_blob(&fields->after, &desired);
-        (void)snprintf(fields->detail, sizeof fields->detail, "%s", diff);
+        fields->detail = marked_format("%s", diff);
     }
     return code;
 }
@@ -269,7 +270,7 @@ static void on_read_for_intent(void *context, const struct error *read_error,
         return;
     }
     if (read_error != NULL && !read_error_is_final(task, service, read_error->code)) {
-        task_end_in_trouble(task, read_error->message);
+        task_end_in_trouble(task, error_marked(read_error));
         return;
     }
     if (read_error == NULL && task_waits_for_set(task, service, reading)) {
@@ -298,13 +299,13 @@ static void on_read_for_intent(void *context, const struct error *read_error,
                                               : prepare_intent(task, service, &target, reading,
                                                                &fields, &cause, &error);
     if (code == ERROR_NO_MEMORY) {
-        task_end_in_trouble(task, error.message);
+        task_end_in_trouble(task, error_marked(&error));
         return;
     }
     if (code != ERROR_OK) {
         /* No change was sent to the target, so the step can end as refused, with the error's
          * message as the reason. */
-        task_propose_refusal(task, service, cause, error.message);
+        task_propose_refusal(task, service, cause, error_marked(&error));
         return;
     }
     if (task_end_if_records_must_stay(task, service, &fields.before)) {
@@ -323,7 +324,7 @@ void task_intend_again(struct task *task, uint32_t service, const struct driver_
         task_end(task, 0);
     } else if (prepare_intent(task, service, &target, reading, &fields, &cause, &error) !=
                ERROR_OK) {
-        task_end_in_trouble(task, error.message);
+        task_end_in_trouble(task, error_marked(&error));
     } else {
         task_propose(task, COMMAND_INTENT, &fields, task_on_proposed);
     }

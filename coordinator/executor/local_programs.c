@@ -429,6 +429,9 @@ void local_programs_report(const struct local_programs *programs, struct report 
         }
     }
     report_stopped_programs(programs, report);
+    for (uint32_t i = 0; i < report->program_count; i++) {
+        report->programs[i].detail = state_fit_detail(state, report->programs[i].detail);
+    }
 }
 
 /* --- output --- */

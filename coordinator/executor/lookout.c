@@ -56,7 +56,7 @@ static bool is_in_doubt(const struct task *task, uint32_t service, uint64_t now_
     bool is_unanswered = (step->phase == STEP_ATTEMPTED || step->phase == STEP_CLOSING) &&
                          step->attempts > task->void_attempts;
     bool is_overdue =
-        task->trouble[0] != '\0' || (task->busy && now_ms - task->begun_ms >= OVERDUE_MS);
+        !marked_is_empty(&task->trouble) || (task->busy && now_ms - task->begun_ms >= OVERDUE_MS);
     return step->kind == STEP_DNS && is_unanswered && is_overdue && !task->has_read_change &&
            target_kinds[step_target_kind(state, service, task->step)].needs_sync &&
            execution_kind_moves(state->services[service].execution.kind);

@@ -22,8 +22,8 @@ static void report_unrecorded_program(const struct errands *errands, const struc
     bool never_began = is_untried && step->start_index != 0 && !step->has_begun &&
                        errands->records_since <= step->boot;
     ret->phase = never_began ? RUN_STEP_WAITING : RUN_STEP_UNKNOWN;
-    (void)TEXT_COPY(ret->detail,
-                    never_began ? "it hasn't begun yet" : "its node knows of no start");
+    ret->detail =
+        marked_format("%-s", never_began ? "it hasn't begun yet" : "its node knows of no start");
 }
 
 static enum error_code launch_program(const struct errands *errands, const struct errand *errand,
@@ -70,16 +70,16 @@ static void start_program(const struct errands *errands, struct errand *errand) 
         report_unrecorded_program(errands, step, true, &news->said);
     } else if (news->is_final) {
         news->said.phase = RUN_STEP_FAILED;
-        (void)TEXT_COPY(news->said.detail, error.message);
+        news->said.detail = error_marked(&error);
     }
 }
 
-/* Writes a description of the program's result to `detail`. If the program has failed and
- * program_check finds a defect in its file, the description names that defect, as `noctuactl ready`
- * does. The file is checked after a failing exit status too, because a defect can cause one: for
- * example, `env` exits with an error if it can't find the script's interpreter. */
-static void write_detail(const struct errands *errands, const char *command,
-                         const struct program_report *report, char detail[REASON_SIZE]) {
+/* Describes the program's result, and quotes the last line of its output. If the program has failed
+ * and program_check finds a defect in its file, the description names that defect, as `noctuactl
+ * ready` does. The file is checked after a failing exit status too, because a defect can cause one:
+ * for example, `env` exits with an error if it can't find the script's interpreter. */
+static struct marked_text describe_result(const struct errands *errands, const char *command,
+                                          const struct program_report *report) {
     char words[PROGRAM_WORDS_SIZE];
     char line[REASON_SIZE / 2];
     struct error fault;
@@ -89,12 +89,11 @@ static void write_detail(const struct errands *errands, const char *command,
     (void)program_last_line(report, line, sizeof line);
     if (!has_failed ||
         program_check(errands->config->programs, command, &fault) != ERROR_UNSUPPORTED) {
-        run_detail_write(detail, words, line);
-        return;
+        return marked_format("%-.120s%-s%s", words, line[0] == '\0' ? "" : ": ", line);
     }
-    (void)TEXT_APPEND(fault.message, "%s%s", line[0] == '\0' ? "" : "; it printed: ", line);
-    run_detail_write(detail, report->end == PROGRAM_NO_START ? "could not be started" : words,
-                     text_make_line(text_clean(fault.message)));
+    return marked_line(marked_format(
+        "%-.120s: %s%s%s", report->end == PROGRAM_NO_START ? "could not be started" : words,
+        fault.message, line[0] == '\0' ? "" : "; it printed: ", line));
 }
 
 /* Reads the status file (the "record") of a runbook's program from the disk, and updates what this
@@ -106,14 +105,14 @@ static void read_record(const struct errands *errands, struct errand *errand) {
     if (program_look(errands->config->data, errand->id, &report, &error) != ERROR_OK) {
         /* The program's status file can't be read. Report the error, but leave the reported phase
          * of the program's step unchanged. */
-        (void)TEXT_COPY(said->detail, error.message);
+        said->detail = error_marked(&error);
         return;
     }
     if (report.state == PROGRAM_NONE) {
         report_unrecorded_program(errands, &errand->step, errand->step.boot < errands->boot, said);
         return;
     }
-    write_detail(errands, errand->command, &report, said->detail);
+    said->detail = describe_result(errands, errand->command, &report);
     if (report.state == PROGRAM_ENDED && report.end != PROGRAM_INTERRUPTED) {
         said->phase = program_succeeded(&report) ? RUN_STEP_DONE : RUN_STEP_FAILED;
     } else if (report.state != PROGRAM_RUNNING) {
@@ -154,7 +153,5 @@ void errands_carry_out(struct errands *errands) {
         } else if (!errand->news.is_final) {
             read_record(errands, errand);
         }
-        /* The text may have been cut within a UTF-8 character. */
-        (void)text_clean(errand->news.said.detail);
     }
 }

@@ -49,9 +49,10 @@ static const struct report_program *find_program(const struct report *report,
     return NULL;
 }
 
-static bool end_step_as(struct command_run_step *ret, enum run_step_phase phase, const char *why) {
+static bool end_step_as(struct command_run_step *ret, enum run_step_phase phase,
+                        struct marked_text why) {
     ret->phase = phase;
-    (void)TEXT_COPY(ret->detail, why);
+    ret->detail = why;
     return true;
 }
 
@@ -65,18 +66,20 @@ static bool judge_never_begun(const struct state *state, const struct run *run,
     const struct run_step *step = &run->steps[run->step];
     uint64_t node_wall_ms = sight->report->wall_ms;
     if (step->has_begun || state->nodes_index > step->start_index) {
-        return end_step_as(ret, RUN_STEP_UNKNOWN, "its node has no record of the program");
+        return end_step_as(ret, RUN_STEP_UNKNOWN,
+                           marked_format("its node has no record of the program"));
     }
     if (sight->wall_ms >= run->ready_wall_ms + RUN_START_WITHIN_MS) {
         return end_step_as(ret, RUN_STEP_UNKNOWN,
-                           "it hasn't begun for an hour; is it still wanted?");
+                           marked_format("it hasn't begun for an hour; is it still wanted?"));
     }
     /* A node starts a program only if the log entry that orders the start is recent by the node's
      * own clock. If that clock is far ahead of the leader's, the node would reject every new entry
      * as too old. Trying again is then useless, so the step fails. */
     if (node_wall_ms > sight->wall_ms + CLOCK_SPREAD_MAX_MS) {
-        return end_step_as(ret, RUN_STEP_FAILED,
-                           "it never began; the clock of its node is ahead of the leader's");
+        return end_step_as(
+            ret, RUN_STEP_FAILED,
+            marked_format("it never began; the clock of its node is ahead of the leader's"));
     }
     ret->boot = sight->report->boot;
     return !state_holds_run(state, run, RUN_PROGRAM);
@@ -89,25 +92,24 @@ bool run_program_judge(const struct state *state, const struct run *run,
     const struct report_program *program = find_program(sight->report, run);
     ret->phase = RUN_STEP_STARTED;
     ret->node_id = step->node_id;
-    (void)TEXT_COPY(ret->detail, program == NULL ? "" : program->detail);
+    ret->detail = program == NULL ? MARKED_EMPTY : program->detail;
     if (program != NULL && program->phase != RUN_STEP_STARTED &&
         program->phase != RUN_STEP_WAITING) {
         return end_step_as(ret, program->phase, program->detail);
     }
     if (node == NULL) {
-        return end_step_as(ret, RUN_STEP_UNKNOWN, "its node has left the group");
+        return end_step_as(ret, RUN_STEP_UNKNOWN, marked_format("its node has left the group"));
     }
     if (program != NULL && program->phase == RUN_STEP_WAITING && !node->expired) {
         return judge_never_begun(state, run, sight, ret);
     }
     if (sight->passed_ms >= step->what.timeout_ms + RUN_SILENT_MS) {
         ret->phase = RUN_STEP_UNKNOWN;
-        (void)snprintf(ret->detail, sizeof ret->detail, "%s hasn't told how it ended", node->name);
+        ret->detail = marked_format("%-s hasn't told how it ended", node->name);
         return true;
     }
     if (node->expired || sight->report == NULL) {
-        (void)snprintf(ret->detail, sizeof ret->detail,
-                       "%s is silent; the program may still run there", node->name);
+        ret->detail = marked_format("%-s is silent; the program may still run there", node->name);
         return false;
     }
     ret->has_begun = true;

@@ -60,7 +60,7 @@ static void on_proposed(void *context, enum error_code error, enum core_error an
     } else if (error == ERROR_OK) {
         /* The entry was committed, but state_apply refused it. Only note the reason: the next round
          * decides what to propose. */
-        (void)TEXT_COPY(work->trouble, core_error_text(answer));
+        work->trouble = marked_format("%-s", core_error_text(answer));
     }
     work->busy = false;
     work->runs->on_request_ended(work->runs, is_applied);
@@ -75,15 +75,14 @@ static void propose_step(struct work *work, const struct command_run_step *field
     command.run_step = *fields;
     command.run_step.number = work->number;
     command.run_step.step = work->step;
-    /* The text may have been cut within a UTF-8 character. */
-    (void)text_clean(command.run_step.detail);
+    command.run_step.detail = state_fit_detail(runs_state(runs), fields->detail);
     work->busy = true;
     runs->options.proposer.propose(runs->options.proposer.context, &command, on_proposed, work);
 }
 
-void work_propose_phase(struct work *work, enum run_step_phase phase, const char *detail) {
+void work_propose_phase(struct work *work, enum run_step_phase phase, struct marked_text detail) {
     struct command_run_step fields = {.phase = phase};
-    (void)TEXT_COPY(fields.detail, detail);
+    fields.detail = detail;
     propose_step(work, &fields);
 }
 
@@ -110,19 +109,17 @@ static void on_response(void *context, const struct http_response *response) {
     size_t length = step == NULL ? 0 : strlen(step->match);
     work->holds = false;
     if (step == NULL) {
-        work->trouble[0] = '\0';
+        work->trouble = MARKED_EMPTY;
     } else if (response->error.code != ERROR_OK) {
-        (void)snprintf(work->trouble, sizeof work->trouble, "%.200s", response->error.message);
+        work->trouble = error_marked(&response->error);
     } else if (!spec_expects_status(step->expect, step->expect_count, response->status)) {
-        (void)snprintf(work->trouble, sizeof work->trouble, "it answers with status %ld",
-                       response->status);
+        work->trouble = marked_format("it answers with status %ld", response->status);
     } else if (length > 0 &&
                memmem(response->body, response->body_size_bytes, step->match, length) == NULL) {
-        (void)snprintf(work->trouble, sizeof work->trouble, "the answer lacks '%.200s'",
-                       step->match);
+        work->trouble = marked_format("the answer lacks '%.200s'", step->match);
     } else {
         work->holds = true;
-        work->trouble[0] = '\0';
+        work->trouble = MARKED_EMPTY;
     }
     end_busy(work);
 }
@@ -145,7 +142,7 @@ static void on_capacity_changed(void *context, const struct driver_sent *sent) {
     const struct spec_run_step *step = step_of(work);
     work->is_hopeless = sent->for_good && step != NULL && step->kind == RUN_RESTART;
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
-        (void)TEXT_COPY(work->trouble, sent->message);
+        work->trouble = sent->message;
         work->acted_ms = 0;
     }
     end_busy(work);
@@ -158,15 +155,15 @@ static void on_capacity_read(void *context, const struct error *error,
     work->holds = error == NULL && seen->holds && step != NULL &&
                   (step->kind != RUN_SCALE || seen->copies.ready >= step->copies);
     if (error != NULL) {
-        (void)TEXT_COPY(work->trouble, error->message);
+        work->trouble = error_marked(error);
     } else if (step != NULL && step->kind == RUN_RESTART) {
-        (void)TEXT_COPY(work->trouble, seen->words);
+        work->trouble = seen->words;
         work->is_hopeless = seen->is_undone;
     } else {
-        const char *obstacle = seen->copies.obstacle;
-        (void)snprintf(work->trouble, sizeof work->trouble,
-                       "%" PRIu32 " of %" PRIu32 " ready%s%.180s", seen->copies.ready,
-                       seen->copies.asked, obstacle[0] == '\0' ? "" : ": ", obstacle);
+        struct marked_text obstacle = marked_cut(seen->copies.obstacle, 180);
+        work->trouble = marked_format(
+            "%" PRIu32 " of %" PRIu32 " ready%-s" MARKED, seen->copies.ready, seen->copies.asked,
+            marked_is_empty(&obstacle) ? "" : ": ", MARKED_ARGS(obstacle));
     }
     end_busy(work);
 }
@@ -191,7 +188,7 @@ static void work_on_capacity(struct work *work, const struct run *run,
     struct driver_target target;
     char eid[EID_SIZE];
     if (capacity == NONE_INDEX || region == NONE_INDEX) {
-        work_propose_phase(work, RUN_STEP_FAILED, "the spec has it no more");
+        work_propose_phase(work, RUN_STEP_FAILED, marked_format("the spec has it no more"));
         return;
     }
     if (now_ms < work->next_ms) {
@@ -224,11 +221,11 @@ static void work_on_capacity(struct work *work, const struct run *run,
 static void describe_missing_node(struct work *work, const struct run *run) {
     const char *on = run->steps[run->step].what.on;
     if (on[0] == '\0') {
-        (void)snprintf(work->trouble, sizeof work->trouble, "no node outside %s is up", run->from);
+        work->trouble = marked_format("no node outside %-s is up", run->from);
     } else {
-        (void)snprintf(work->trouble, sizeof work->trouble,
-                       "`on` names %s, but no such node is up%s%s", on,
-                       run->of_failover ? " outside " : "", run->of_failover ? run->from : "");
+        work->trouble =
+            marked_format("`on` names %-s, but no such node is up%-s%-s", on,
+                          run->of_failover ? " outside " : "", run->of_failover ? run->from : "");
     }
 }
 
@@ -283,10 +280,10 @@ static void check_program_progress(struct work *work, const struct run *run, uin
     };
     struct command_run_step fields = {.number = 0};
     bool is_news = run_program_judge(runs_state(work->runs), run, &sight, &fields);
-    (void)TEXT_COPY(work->trouble, fields.detail);
+    work->trouble = fields.detail;
     if (fields.phase == RUN_STEP_STARTED) {
         /* Keep the output of a program that is still running out of the Raft log. */
-        fields.detail[0] = '\0';
+        fields.detail = MARKED_EMPTY;
     }
     if (is_news) {
         propose_step(work, &fields);
@@ -316,13 +313,15 @@ static bool plan_move(struct work *work, const struct run *run, struct command_m
     struct policy_input input;
     options->policy_input(options->context, &input);
     readings_find_dns_obstacles(options->readings, state, service, &input.readings[service]);
-    if (!order_of_run(state, &input, run, ret, work->trouble)) {
+    char obstacle[REASON_SIZE];
+    if (!order_of_run(state, &input, run, ret, obstacle)) {
+        work->trouble = marked_format("%s", obstacle);
         return false;
     }
     char why[TRY_OBSTACLE_SIZE];
     if (readings_forbid_operation(options->readings, state, service, ret->kind,
                                   spec_find_region(&state->spec, ret->to), why)) {
-        (void)snprintf(work->trouble, sizeof work->trouble, "%.*s", REASON_SIZE - 1, why);
+        work->trouble = marked_format("%s", why);
         return false;
     }
     return true;
@@ -340,7 +339,7 @@ static void begin_move(struct work *work, const struct run *run, const struct se
         !run_tries(run) && !service->half_moved &&
         text_equal(state->spec.regions[service->active].name, run->steps[run->step].what.text);
     if (is_there) {
-        work_propose_phase(work, RUN_STEP_DONE, "it was active there already");
+        work_propose_phase(work, RUN_STEP_DONE, marked_format("it was active there already"));
     } else if (now_ms - work->wanted_ms >= REFUSED_FOR_MS) {
         work_propose_phase(work, RUN_STEP_FAILED, work->trouble);
     } else if (plan_move(work, run, &start.move)) {
@@ -356,12 +355,12 @@ struct pending_message {
     uint32_t step, retries;
 };
 
-static void on_message_sent(void *context, const char *words) {
+static void on_message_sent(void *context, struct marked_text words) {
     struct pending_message *pending_message = context;
     struct work *work = pending_message->work;
     if (work->number == pending_message->number && work->term == pending_message->term &&
         work->step == pending_message->step && work->retries == pending_message->retries) {
-        (void)TEXT_COPY(work->trouble, words);
+        work->trouble = words;
         work->holds = true;
     }
     assert(work->runs->pending_messages > 0);
@@ -378,7 +377,8 @@ static void send_step_message(struct work *work, const struct run *run) {
     if (work->holds) {
         work_propose_phase(work, RUN_STEP_DONE, work->trouble);
     } else if (work->acted_ms != 0 && now_ms - work->acted_ms >= TOLD_WITHIN_MS) {
-        work_propose_phase(work, RUN_STEP_DONE, "not every receiver has answered yet");
+        work_propose_phase(work, RUN_STEP_DONE,
+                           marked_format("not every receiver has answered yet"));
     } else if (work->acted_ms == 0) {
         struct pending_message *pending_message = allocate_zeroed(sizeof *pending_message);
         work->acted_ms = now_ms;
@@ -386,7 +386,7 @@ static void send_step_message(struct work *work, const struct run *run) {
             (struct pending_message){work, work->number, work->term, work->step, work->retries};
         runs->pending_messages++;
         if (!runs->options.tell(runs->options.context, run, on_message_sent, pending_message)) {
-            on_message_sent(pending_message, "the spec has nobody to tell");
+            on_message_sent(pending_message, marked_format("the spec has nobody to tell"));
         }
     }
 }
@@ -398,17 +398,17 @@ static void send_step_message(struct work *work, const struct run *run) {
 static void await_move(struct work *work, const struct run *run, uint64_t passed_ms) {
     const struct runs_options *options = &work->runs->options;
     const struct state *state = runs_state(work->runs);
-    (void)TEXT_COPY(work->trouble, "the move is under way");
+    work->trouble = marked_format("the move is under way");
     if (passed_ms < LATCHED_AFTER_MS || !run_move_is_latched(state, run)) {
         return;
     }
     uint32_t service = state_find_service(state, run->service);
     enum answers_result answers = readings_dns(options->readings, state, service).answers.result;
     if (answers == ANSWERS_ELSEWHERE) {
-        (void)TEXT_COPY(work->trouble, "the latch is written, but DNS leads to another region");
+        work->trouble = marked_format("the latch is written, but DNS leads to another region");
     } else if (answers != ANSWERS_NOT_YET) {
         work_propose_phase(work, RUN_STEP_DONE,
-                           "the latch has moved the users; the records follow");
+                           marked_format("the latch has moved the users; the records follow"));
     }
 }
 
@@ -425,7 +425,7 @@ void work_begin_step(struct work *work, const struct run *run, const struct serv
     } else if (kind == RUN_PROGRAM) {
         begin_program(work, run);
     } else {
-        work_propose_phase(work, RUN_STEP_STARTED, "");
+        work_propose_phase(work, RUN_STEP_STARTED, MARKED_EMPTY);
     }
 }
 
@@ -435,19 +435,20 @@ void work_continue_step(struct work *work, const struct run *run, const struct r
         check_program_progress(work, run, passed_ms);
     } else if (step->what.kind == RUN_WAIT) {
         if (passed_ms >= step->what.for_ms) {
-            work_propose_phase(work, RUN_STEP_DONE, "");
+            work_propose_phase(work, RUN_STEP_DONE, MARKED_EMPTY);
         }
     } else if (step->what.kind == RUN_NOTIFY) {
         send_step_message(work, run);
     } else if (step->what.kind == RUN_TRY) {
-        (void)TEXT_COPY(work->trouble, "the try is under way");
+        work->trouble = marked_format("the try is under way");
     } else if (run_step_moves(step->what.kind)) {
         await_move(work, run, passed_ms);
     } else if (condition_has_held(work, &step->what)) {
         work_propose_phase(work, RUN_STEP_DONE, work->trouble);
     } else if (work->is_hopeless || passed_ms >= step->what.timeout_ms) {
         work_propose_phase(work, RUN_STEP_FAILED,
-                           work->trouble[0] == '\0' ? "not done in time" : work->trouble);
+                           marked_is_empty(&work->trouble) ? marked_format("not done in time")
+                                                           : work->trouble);
     } else if (step->what.kind == RUN_HTTP) {
         request_url(work, &step->what);
     } else {

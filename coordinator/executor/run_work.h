@@ -44,7 +44,7 @@ struct work {
      * value. */
     uint64_t timed_wall_ms, timed_ms;
     uint64_t wanted_ms; /* when this leader first tried to begin the step's move or program */
-    char trouble[REASON_SIZE];
+    struct marked_text trouble;
 };
 
 struct runs {
@@ -81,7 +81,7 @@ uint64_t runs_since_ms(const struct runs *runs, uint64_t wall_ms);
 uint64_t runs_time_passed_ms(const struct runs *runs, uint64_t wall_ms, uint64_t seen_ms);
 
 /* Proposes the log entry RUN_STEP that puts the step into this phase. */
-void work_propose_phase(struct work *work, enum run_step_phase phase, const char *detail);
+void work_propose_phase(struct work *work, enum run_step_phase phase, struct marked_text detail);
 /* Tries to start the run's current step, which hasn't started yet. */
 void work_begin_step(struct work *work, const struct run *run, const struct service *service);
 /* Runs one round of work on the run's current step, which has started. */

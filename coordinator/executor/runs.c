@@ -51,7 +51,7 @@ static void show_troubles(const struct runs *runs) {
     for (uint32_t i = 0; runs->leads && i < RUN_MAX; i++) {
         struct run_trouble *shown = &runs->options.readings->run_troubles[i];
         shown->number = runs->works[i].number;
-        (void)TEXT_COPY(shown->words, runs->works[i].trouble);
+        shown->words = runs->works[i].trouble;
     }
 }
 
@@ -78,7 +78,7 @@ static bool lapse_if_timed_out(struct runs *runs, uint32_t run_index) {
     }
     if (!lapse->busy) {
         *lapse = (struct work){.runs = runs, .number = run->number, .step = run->step};
-        work_propose_phase(lapse, RUN_STEP_LAPSED, "");
+        work_propose_phase(lapse, RUN_STEP_LAPSED, MARKED_EMPTY);
     }
     return true;
 }
@@ -110,33 +110,33 @@ static void advance_run(struct runs *runs, uint32_t run_index) {
     }
     if (run_waits_for_person(run)) {
         if (runs_since_ms(runs, run->asked_wall_ms) >= RUN_ANSWER_WITHIN_MS) {
-            work_propose_phase(work, RUN_STEP_LAPSED, "");
+            work_propose_phase(work, RUN_STEP_LAPSED, MARKED_EMPTY);
         }
         return;
     }
     uint32_t s = state_find_service(state, run->service);
     const struct service *service = &state->services[s];
     if (before_switch_is_paused(state, run)) {
-        (void)TEXT_COPY(work->trouble, "waits until the pause has ended");
+        work->trouble = marked_format("waits until the pause has ended");
     } else if (step->phase == RUN_STEP_STARTED) {
         work_continue_step(work, run, step);
     } else if (before_switch_spares_writes(state, run)) {
-        (void)TEXT_COPY(work->trouble, "waits, because users write to the old primary again");
+        work->trouble = marked_format("waits, because users write to the old primary again");
     } else if (state_holds_run(state, run, step->what.kind)) {
         /* A person may start this runbook in the hope of repeating the move's own run. */
         bool prepares = text_equal(run->runbook, state->spec.services[s].before_switch);
-        (void)TEXT_COPY(work->trouble, "waits until the move has ended");
-        (void)TEXT_APPEND(work->trouble, "%s",
-                          prepares ? ", and then runs for the active region" : "");
+        work->trouble = marked_format("waits until the move has ended");
+        marked_append(&work->trouble, "%-s",
+                      prepares ? ", and then runs for the active region" : "");
         work->wanted_ms = 0;
     } else if (runs_since_ms(runs, run->ready_wall_ms) >= RUN_START_WITHIN_MS) {
         work_propose_phase(work, RUN_STEP_UNKNOWN,
-                           "nothing was done for an hour: is it still wanted?");
+                           marked_format("nothing was done for an hour: is it still wanted?"));
     } else if (service->program.run != 0 &&
                before_switch_awaits_program(
                    state, run,
                    runs->options.report(runs->options.context, service->program.node_id))) {
-        (void)TEXT_COPY(work->trouble, "waits until a stopped program of this runbook has ended");
+        work->trouble = marked_format("waits until a stopped program of this runbook has ended");
     } else {
         work_begin_step(work, run, service);
     }

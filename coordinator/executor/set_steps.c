@@ -27,7 +27,7 @@ static void on_set_read(void *context, const struct error *error,
         return;
     }
     if (error != NULL) {
-        task_end_in_trouble(task, error->message);
+        task_end_in_trouble(task, error_marked(error));
         return;
     }
     const char *why = "";
@@ -35,27 +35,28 @@ static void on_set_read(void *context, const struct error *error,
                                                        task->step, seen->holds, &why);
     if (action == ACTION_ATTEMPT && task->acted_ms != 0 &&
         executor_now(task->executor) < task->acted_ms + TASK_ACT_AGAIN_MS) {
-        (void)TEXT_COPY(task->trouble, seen->words);
+        task->trouble = seen->words;
         task_end(task, TASK_WAIT_MS);
         return;
     }
     LOG_EVENT(TARGET_READ, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
-              LOG_TEXT("step", task_step(task, service)->name), LOG_TEXT("fence", seen->words),
-              LOG_U64("action", action), LOG_TEXT("why", why));
+              LOG_TEXT("step", task_step(task, service)->name),
+              LOG_TEXT("fence", seen->words.whole), LOG_U64("action", action),
+              LOG_TEXT("why", why));
     switch (action) {
     case ACTION_DONE:
-        task->trouble[0] = '\0';
+        task->trouble = MARKED_EMPTY;
         task_propose_outcome(task, service, STEP_DONE, seen->words);
         break;
     case ACTION_ATTEMPT:
-        (void)TEXT_COPY(task->trouble, task->obstacle[0] != '\0' ? task->obstacle : seen->words);
+        task->trouble = !marked_is_empty(&task->obstacle) ? task->obstacle : seen->words;
         task_attempt(task, service, task_act);
         break;
     case ACTION_UNKNOWN:
-        task_propose_outcome(task, service, STEP_UNKNOWN, why);
+        task_propose_outcome(task, service, STEP_UNKNOWN, marked_format("%-s", why));
         break;
     default:
-        task_propose_outcome(task, service, STEP_REFUSED, why);
+        task_propose_outcome(task, service, STEP_REFUSED, marked_format("%-s", why));
         break;
     }
 }
@@ -81,7 +82,7 @@ void task_look(struct task *task, uint32_t service) {
 static void on_set_answered(void *context, const struct driver_sent *sent) {
     struct task *task = context;
     LOG_EVENT(EFFECT_SENT, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
-              LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
+              LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message.whole));
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
         /* Clear the time of the failed request, so that the next round may send again as soon as it
          * has read the replica set. */
@@ -94,14 +95,14 @@ static void on_set_answered(void *context, const struct driver_sent *sent) {
                 executor_now(task->executor) + (HANDOVER_PAUSE_MS << doublings);
             task->failed_handovers++;
         }
-        if (sent->message[0] != '\0') {
-            (void)TEXT_COPY(task->obstacle, sent->message);
+        if (!marked_is_empty(&sent->message)) {
+            task->obstacle = sent->message;
         }
         task_end_in_trouble(task, task->obstacle);
         return;
     }
     TEST_POINT("after-reply");
-    task->obstacle[0] = '\0';
+    task->obstacle = MARKED_EMPTY;
     task->delay_ms = 0;
     task_end(task, 0);
 }
@@ -146,10 +147,10 @@ static void on_write_verified(void *context, const struct error *error,
         return;
     }
     if (error != NULL || !seen->holds) {
-        task_end_in_trouble(task, error != NULL ? error->message : seen->words);
+        task_end_in_trouble(task, error != NULL ? error_marked(error) : seen->words);
         return;
     }
-    task->trouble[0] = '\0';
+    task->trouble = MARKED_EMPTY;
     propose_switch(task, service);
 }
 
@@ -210,12 +211,12 @@ static void on_unfrozen(void *context, const struct driver_sent *sent) {
     struct task *task = context;
     uint32_t service;
     LOG_EVENT(EFFECT_SENT, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
-              LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message));
+              LOG_U64("reply", sent->reply), LOG_TEXT("words", sent->message.whole));
     if (!task_locate(task, &service) || step_is_ended(task_step(task, service)->phase)) {
         task_end(task, 0);
         return;
     }
-    task_propose_outcome(task, service, STEP_DONE, "");
+    task_propose_outcome(task, service, STEP_DONE, MARKED_EMPTY);
 }
 
 void task_end_preferred(struct task *task, uint32_t service) {
@@ -226,7 +227,7 @@ void task_end_preferred(struct task *task, uint32_t service) {
          * to unfreeze (to take part in elections again). The move hasn't frozen any member yet, so
          * that request could only disturb the coming change of primary. */
         if (execution->steps[i].kind == STEP_PROMOTE && !step_is_ended(execution->steps[i].phase)) {
-            task_propose_outcome(task, service, STEP_DONE, "");
+            task_propose_outcome(task, service, STEP_DONE, MARKED_EMPTY);
             return;
         }
     }
@@ -235,15 +236,15 @@ void task_end_preferred(struct task *task, uint32_t service) {
 
 bool task_waits_for_set(struct task *task, uint32_t service, const struct driver_reading *reading) {
     enum step_kind kind = task_step(task, service)->kind;
-    const char *why = reading->obstacle_is_temporary ? reading->obstacle : NULL;
+    struct marked_text why = reading->obstacle_is_temporary ? reading->obstacle : MARKED_EMPTY;
     if (!step_is_of_set(executor_state(task->executor), service, task->step) ||
         step_is(kind, CLASS_BURN)) {
         return false;
     }
     if (kind == STEP_ADOPT && !reading->database.has_primary) {
-        why = "the replica set has no primary";
+        why = marked_format("the replica set has no primary");
     }
-    if (why == NULL) {
+    if (marked_is_empty(&why)) {
         return false;
     }
     /* Other steps are refused after SET_WAITS_MS, but the step `prefer` waits without limit. If it

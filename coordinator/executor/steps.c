@@ -20,12 +20,12 @@
 
 static void say_wrong_role(struct task *task, const char *database, const char *region,
                            const struct database_reading *reading) {
-    (void)TEXT_APPEND(task->trouble, "after before_switch, %s in %s is %s", database, region,
-                      database_role_text(reading->role));
+    marked_append(&task->trouble, "after before_switch, %-s in %-s is %-s", database, region,
+                  database_role_text(reading->role));
     if (database_has_obstacle(reading)) {
-        (void)TEXT_APPEND(task->trouble, " (%s)", reading->obstacle);
+        marked_append(&task->trouble, " (%s)", reading->obstacle);
     }
-    (void)text_clean(text_make_line(task->trouble));
+    task->trouble = marked_line(task->trouble);
 }
 
 /* Returns whether every watched database has been read as primary in the destination since the step
@@ -39,14 +39,14 @@ static bool databases_are_writable(struct task *task, uint32_t service) {
     options->policy_input(options->context, &input);
     /* A failover can't wait for an old primary that it may be unable to reach. */
     bool must_be_alone = execution->kind == EXECUTION_SWITCHOVER;
-    task->trouble[0] = '\0';
+    task->trouble = MARKED_EMPTY;
     for (uint32_t d = 0; d < spec->database_count; d++) {
         struct database_view view;
         database_merge_view(state, &input, service, d, &view);
         const struct database_reading *there = &view.regions[execution->to];
         uint32_t others = view.primaries & ~(UINT32_C(1) << execution->to);
         if (there->began_index < task_step(task, service)->start_index) {
-            (void)TEXT_COPY(task->trouble, "the databases are being read again");
+            task->trouble = marked_format("the databases are being read again");
             return false;
         }
         if (there->role != DATABASE_PRIMARY || (must_be_alone && others != 0)) {
@@ -63,7 +63,7 @@ static bool databases_are_writable(struct task *task, uint32_t service) {
 static void await_databases(struct task *task, uint32_t service) {
     task_begin(task);
     if (databases_are_writable(task, service)) {
-        task_propose_outcome(task, service, STEP_DONE, "");
+        task_propose_outcome(task, service, STEP_DONE, MARKED_EMPTY);
     } else {
         task_end(task, TASK_WAIT_MS);
     }
@@ -94,14 +94,15 @@ void task_outlast(struct task *task, uint32_t service) {
         const struct state *state = executor_state(executor);
         uint32_t from = state->services[service].execution.from;
         char text[TEXT_DURATION_SIZE];
-        (void)snprintf(task->trouble, sizeof task->trouble, "%s may hold its lease for another %s",
-                       from == NONE_INDEX ? "a region" : state->spec.regions[from].name,
-                       text_from_duration_ms((wait_ms + 999) / 1000 * 1000, text));
+        task->trouble =
+            marked_format("%-s may hold its lease for another %-s",
+                          from == NONE_INDEX ? "a region" : state->spec.regions[from].name,
+                          text_from_duration_ms((wait_ms + 999) / 1000 * 1000, text));
         task_end(task, wait_ms < TASK_WAIT_MS ? (uint32_t)wait_ms : TASK_WAIT_MS);
         return;
     }
-    task->trouble[0] = '\0';
-    task_propose_outcome(task, service, STEP_DONE, "");
+    task->trouble = MARKED_EMPTY;
+    task_propose_outcome(task, service, STEP_DONE, MARKED_EMPTY);
 }
 
 /* --- sending, once ATTEMPT is applied (attempt.c) --- */
@@ -151,7 +152,7 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     const struct step *step = task_step(task, service);
     LOG_EVENT(EFFECT_SENT, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
               LOG_TEXT("step", step->name), LOG_U64("reply", sent->reply),
-              LOG_TEXT("change", sent->change_id), LOG_TEXT("words", sent->message));
+              LOG_TEXT("change", sent->change_id), LOG_TEXT("words", sent->message.whole));
     task->refusals = sent->for_good ? task->refusals + 1 : 0;
     if (sent->reply != DRIVER_REPLY_ACCEPTED) {
         /* A forced config is sent only once. If the reply says that it failed, set `force_failed`,
@@ -175,14 +176,14 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     }
     if (step->phase == STEP_CLOSING) {
         if (!step_is_of_set(executor_state(task->executor), service, task->step)) {
-            task->trouble[0] = '\0';
+            task->trouble = MARKED_EMPTY;
         }
         (void)TEXT_COPY(task->sync_change_id, sent->change_id);
         memcpy(task->sync_fence, task->fence_sent, sizeof task->sync_fence);
         task_end(task, next_sync_check_ms(task, service));
         return;
     }
-    task->trouble[0] = '\0';
+    task->trouble = MARKED_EMPTY;
     struct command_step fields = task_fields(task, service);
     fields.attempt = step->attempts;
     (void)TEXT_COPY(fields.change_id, sent->change_id);
@@ -277,7 +278,8 @@ static void send_fence(struct task *task, uint32_t service, enum step_action act
 /* Returns the reason to record for a step that ends as refused. Normally that is `why`. But for a
  * step that was given up (STEP_CLOSING), `why` only says that the fence was burnt. So the function
  * returns the reason for giving the step up, which tells people more. */
-static const char *why_refused(const struct task *task, uint32_t service, const char *why) {
+static struct marked_text why_refused(const struct task *task, uint32_t service,
+                                      struct marked_text why) {
     const struct step *step = task_step(task, service);
     return step->phase == STEP_CLOSING ? step->detail : why;
 }
@@ -291,30 +293,30 @@ static void end_as_done(struct task *task, uint32_t service, const struct driver
     const struct target_kind_row *kind =
         &target_kinds[step_target_kind(state, service, task->step)];
     char diff[REASON_SIZE] = "";
-    char detail[REASON_SIZE] = "";
+
     if (step->kind == STEP_DNS && kind->family == FAMILY_ZONE && !kind->needs_sync) {
         struct driver_target target;
         target_of_zone(state, service, step->zone, &target);
         const struct zone_view view = {state, service, step->zone, &target.zone, reading};
-        if (reading->obstacle[0] != '\0') {
-            (void)TEXT_COPY(diff, reading->obstacle);
+        if (!marked_is_empty(&reading->obstacle)) {
+            (void)TEXT_COPY(diff, reading->obstacle.whole);
         } else {
             (void)zone_compare(&view, state->services[service].execution.to, diff, sizeof diff,
                                NULL);
         }
     }
     if (diff[0] == '\0') {
-        task_propose_outcome(task, service, STEP_DONE, "");
+        task_propose_outcome(task, service, STEP_DONE, MARKED_EMPTY);
         return;
     }
-    (void)snprintf(detail, sizeof detail,
-                   "the server took the update, but its records differ: %.200s", diff);
-    task_propose_short(task, service, STEP_CAUSE_SKIPPED, text_clean(detail));
+    struct marked_text detail =
+        marked_format("the server took the update, but its records differ: %.200s", diff);
+    task_propose_short(task, service, STEP_CAUSE_SKIPPED, detail);
 }
 
 static void carry_out_action(struct task *task, uint32_t service,
                              const struct driver_reading *reading, enum step_action action,
-                             const char *why) {
+                             struct marked_text why) {
     struct command_step fields = task_fields(task, service);
     bool uses_targets_reason = task->refusals > 0 && !task_is_cancelled(task, service);
     switch (action) {
@@ -340,8 +342,7 @@ static void carry_out_action(struct task *task, uint32_t service,
         task_intend_again(task, service, reading);
         break;
     case ACTION_CLOSE:
-        (void)snprintf(fields.detail, sizeof fields.detail, "%s",
-                       uses_targets_reason ? task->trouble : why);
+        fields.detail = uses_targets_reason ? task->trouble : why;
         TEST_POINT("before-closing");
         task_propose(task, COMMAND_CLOSING, &fields, task_on_proposed);
         break;
@@ -449,9 +450,9 @@ static void on_read_to_resolve(void *context, const struct error *error,
     } else if (error != NULL) {
         if (step_is(step->kind, CLASS_ONCE) && has_waited_enough(task, service) &&
             step->phase == STEP_ATTEMPTED) {
-            task_propose_outcome(task, service, STEP_UNKNOWN, error->message);
+            task_propose_outcome(task, service, STEP_UNKNOWN, error_marked(error));
         } else {
-            task_end_in_trouble(task, error->message);
+            task_end_in_trouble(task, error_marked(error));
         }
         return;
     }
@@ -463,29 +464,32 @@ static void on_read_to_resolve(void *context, const struct error *error,
         .fence = task->fence_read,
         .state_as_before = state_is_as_before(state, step, &reading->state),
         .late = has_waited_enough(task, service),
-        .obstacle = reading->obstacle[0] == '\0' ? NULL : reading->obstacle,
+        .obstacle = marked_is_empty(&reading->obstacle) ? NULL : reading->obstacle.whole,
     };
     if (step_is_ended(step->phase)) {
         task_end(task, 0);
         return;
     }
-    const char *why = "";
-    enum step_action action = step_after_read(state, service, task->step, &seen, &why);
+    const char *reason = "";
+    enum step_action action = step_after_read(state, service, task->step, &seen, &reason);
+    struct marked_text why =
+        reason == seen.obstacle ? reading->obstacle : marked_format("%-s", reason);
     if (action == ACTION_ATTEMPT && is_refused_for_good(task)) {
         action = ACTION_CLOSE;
     }
     if (action == ACTION_TOUCH && ends_without_priority(task, service)) {
-        task_propose_outcome(task, service, STEP_DONE,
-                             "the member has its vote, but no priority: readmit it again");
+        task_propose_outcome(
+            task, service, STEP_DONE,
+            marked_format("the member has its vote, but no priority: readmit it again"));
         return;
     }
     if (is_gone && action == ACTION_UNKNOWN) {
-        why = error->message;
+        why = error_marked(error);
     }
     if (action != ACTION_WAIT) {
         LOG_EVENT(TARGET_READ, LOG_TEXT("service", task->service), LOG_U64("epoch", task->epoch),
                   LOG_TEXT("step", step->name), LOG_TEXT("fence", task->fence_read),
-                  LOG_U64("action", action), LOG_TEXT("why", why));
+                  LOG_U64("action", action), LOG_TEXT("why", why.whole));
     }
     carry_out_action(task, service, reading, action, why);
 }

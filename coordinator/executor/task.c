@@ -86,12 +86,11 @@ void task_end(struct task *task, uint32_t delay_ms) {
     task->executor->on_task_ended(task->executor);
 }
 
-void task_end_in_trouble(struct task *task, const char *trouble) {
+void task_end_in_trouble(struct task *task, struct marked_text trouble) {
     uint32_t delay_ms = task->delay_ms == 0 ? TASK_FIRST_DELAY_MS : task->delay_ms;
     task->delay_ms =
         (uint32_t)backoff_next_ms(delay_ms, TASK_FIRST_DELAY_MS, TASK_LONGEST_DELAY_MS);
-    (void)snprintf(task->trouble, sizeof task->trouble, "%s", trouble);
-    (void)text_clean(task->trouble); /* a target's message may hold any bytes, or be cut anywhere */
+    task->trouble = trouble;
     /* Add jitter, so that several zones of one account don't retry at the same moment. */
     delay_ms = (uint32_t)entropy_between(task->executor->options.entropy, delay_ms / 2, delay_ms);
     /* A round that has waited for a timeout needs no further pause, in which the target might
@@ -108,7 +107,7 @@ void task_propose(struct task *task, enum command_kind kind, const struct comman
     task->proposed = kind;
     task_show_trouble(task);
     command.step = *fields;
-    (void)text_clean(command.step.detail); /* a target's message may hold any bytes */
+    command.step.detail = state_fit_detail(executor_state(executor), fields->detail);
     executor->options.proposer.propose(executor->options.proposer.context, &command, on_done, task);
 }
 
@@ -158,7 +157,8 @@ void task_on_proposed(void *context, enum error_code error, enum core_error answ
         task_end(task, 0);
         return;
     }
-    task_end_in_trouble(task, error != ERROR_OK ? error_text(error) : core_error_text(answer));
+    task_end_in_trouble(task, marked_format("%-s", error != ERROR_OK ? error_text(error)
+                                                                     : core_error_text(answer)));
 }
 
 uint64_t task_send_until_ms(uint64_t from_ms, const struct driver_target *target) {
@@ -183,28 +183,28 @@ struct driver *task_driver(const struct task *task, uint32_t service) {
 }
 
 static void propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
-                            enum step_cause cause, const char *detail) {
+                            enum step_cause cause, struct marked_text detail) {
     struct command_step fields = task_fields(task, service);
     fields.cause = cause;
     fields.outcome = outcome;
     (void)TEXT_COPY(fields.fence, task->fence_read);
-    (void)snprintf(fields.detail, sizeof fields.detail, "%s", detail);
+    fields.detail = detail;
     TEST_POINT("before-outcome");
     task_propose(task, COMMAND_OUTCOME, &fields, task_on_proposed);
 }
 
 void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
-                          const char *detail) {
+                          struct marked_text detail) {
     propose_outcome(task, service, outcome, STEP_CAUSE_UNRECORDED, detail);
 }
 
 void task_propose_refusal(struct task *task, uint32_t service, enum step_cause cause,
-                          const char *detail) {
+                          struct marked_text detail) {
     propose_outcome(task, service, STEP_REFUSED, cause, detail);
 }
 
 void task_propose_short(struct task *task, uint32_t service, enum step_cause cause,
-                        const char *detail) {
+                        struct marked_text detail) {
     propose_outcome(task, service, STEP_DONE, cause, detail);
 }
 

@@ -108,7 +108,7 @@ struct task {
      * attempt may fail without a message of its own. That happens when the attempt is skipped
      * because the primary may not be asked to step down again yet (`next_handover_ms`). People are
      * then shown this earlier message. */
-    char obstacle[REASON_SIZE];
+    struct marked_text obstacle;
     uint32_t failed_handovers;
     /* After a failed attempt to change the MongoDB primary, the task doesn't ask the primary to
      * step down again before this time. */
@@ -156,7 +156,7 @@ struct task {
      * didn't find the zone. */
     uint32_t missing;
 
-    char trouble[REASON_SIZE];
+    struct marked_text trouble;
 
     /* The remaining members are for the steps `scale` and `lower`, and for the step `capacity`,
      * which waits for the replicas. Other steps use `first_ms` too. */
@@ -227,7 +227,7 @@ void task_end(struct task *task, uint32_t delay_ms);
 void task_show_trouble(const struct task *task);
 /* Ends the task's round because of a problem. `noctuactl status` shows the text `trouble`. The next
  * round starts after a growing back-off with jitter. */
-void task_end_in_trouble(struct task *task, const char *trouble);
+void task_end_in_trouble(struct task *task, struct marked_text trouble);
 /* Proposes an entry about the step. on_done gets the task as its context. */
 void task_propose(struct task *task, enum command_kind kind, const struct command_step *fields,
                   propose_cb on_done);
@@ -254,16 +254,16 @@ struct driver *task_driver(const struct task *task, uint32_t service);
  * the entry wasn't accepted. */
 void task_on_proposed(void *context, enum error_code error, enum core_error answer, uint64_t index);
 void task_propose_outcome(struct task *task, uint32_t service, enum step_phase outcome,
-                          const char *detail);
+                          struct marked_text detail);
 /* Proposes the log entry OUTCOME that ends the step as refused, and includes the cause, such as a
  * missing fence. Steps with a fence use this function, because the cause decides which advice
  * people are given. */
 void task_propose_refusal(struct task *task, uint32_t service, enum step_cause cause,
-                          const char *detail);
+                          struct marked_text detail);
 /* Ends the step as done, although it fell short, for example because the name server has skipped a
  * record. */
 void task_propose_short(struct task *task, uint32_t service, enum step_cause cause,
-                        const char *detail);
+                        struct marked_text detail);
 /* Remembers in the task which fence the target had in `reading`. A later burn of the fence is sent
  * on the condition that the target still has that fence. The step's OUTCOME entry records the fence
  * too. */

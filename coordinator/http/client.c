@@ -185,6 +185,36 @@ static const char *find_redirect(CURL *easy) {
     return curl_easy_getinfo(easy, CURLINFO_REDIRECT_URL, &url) == CURLE_OK ? url : NULL;
 }
 
+/* libcurl's message may go on to quote a certificate or a proxy. So only these beginnings, which
+ * name the kind of failure, count as our own words. */
+static const char *const curl_beginnings[] = {
+    "Failed to connect",
+    "Could not resolve",
+    "Resolving timed out",
+    "Connection timed out",
+    "Operation timed out",
+    "Empty reply from server",
+    "Recv failure",
+    "Send failure",
+    "SSL: no alternative certificate subject name matches",
+    /* Each version of libcurl writes only some of these. */
+    "SSL connection timeout",
+    "SSL certificate problem",
+    "SSL certificate OpenSSL verify result",
+};
+
+static struct marked_text describe_failure(const struct call *call, CURLcode result) {
+    if (call->curl_text[0] == '\0') {
+        return marked_format("%-s", curl_easy_strerror(result));
+    }
+    for (size_t i = 0; i < ARRAY_LENGTH(curl_beginnings); i++) {
+        if (text_starts_with(call->curl_text, curl_beginnings[i])) {
+            return marked_from(call->curl_text, strlen(curl_beginnings[i]));
+        }
+    }
+    return marked_format("%s", call->curl_text);
+}
+
 static void call_conclude(struct call *call, CURLcode result) {
     struct error *error = &call->response.error;
     if (call->connect_only && call->connected) {
@@ -200,8 +230,8 @@ static void call_conclude(struct call *call, CURLcode result) {
         error_fill(error, ERROR_LIMIT, "a header of the reply is too long");
     } else if (result != CURLE_OK && !call->has_first_bytes) {
         call->response.failure = http_tls_failure(call->easy, result, call->connected);
-        error_fill(error, translate(result), "%s",
-                   call->curl_text[0] != '\0' ? call->curl_text : curl_easy_strerror(result));
+        struct marked_text words = describe_failure(call, result);
+        error_fill(error, translate(result), MARKED, MARKED_ARGS(words));
     } else {
         curl_easy_getinfo(call->easy, CURLINFO_RESPONSE_CODE, &call->response.status);
         call->response.redirect_url = find_redirect(call->easy);

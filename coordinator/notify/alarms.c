@@ -253,12 +253,13 @@ uint32_t alarms_test(struct alarms *alarms, const char *actor, uint64_t for_ms,
     uint32_t count = pager_answers(alarms->pager, &key, got);
     for (uint32_t i = 0; i < count; i++) {
         answers[i] = (struct receiver_answer){.kind = got[i].receiver, .is_good = got[i].is_good};
-        (void)TEXT_APPEND(answers[i].words, "%s", text_clean(got[i].words));
+        answers[i].words = marked_format("%s", got[i].words);
     }
     if (text_starts_with(alarms->unread_secret, "alarm.")) {
         answers[count++] = (struct receiver_answer){
             .kind = alarms->unread_secret,
-            .words = "its secret can't be used: `noctuad --check-config` there says why"};
+            .words =
+                marked_format("its secret can't be used: `noctuad --check-config` there says why")};
     }
     return count;
 }

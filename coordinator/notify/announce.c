@@ -52,19 +52,20 @@ static void announcement_release(struct announcement *announcement) {
     }
 }
 
-static void on_receiver_answer(void *context, enum message_outcome outcome, const char *words) {
+static void on_receiver_answer(void *context, enum message_outcome outcome,
+                               struct marked_text words) {
     struct recipient *recipient = context;
     recipient->answer->is_good = outcome == MESSAGE_SENT;
-    (void)TEXT_COPY(recipient->answer->words, words);
+    recipient->answer->words = words;
     announcement_release(recipient->announcement);
 }
 
 static void on_announcement_outcome(void *context, enum message_outcome outcome,
-                                    const char *words) {
+                                    struct marked_text words) {
     struct recipient *recipient = context;
     if (message_outcome_is_final(outcome)) {
         messages_note_receiver(recipient->announcement->messages, recipient->answer->receiver,
-                               outcome == MESSAGE_SENT ? "" : words);
+                               outcome == MESSAGE_SENT ? MARKED_EMPTY : words);
         on_receiver_answer(recipient, outcome, words);
     }
 }
@@ -92,7 +93,8 @@ bool messages_send_test(struct messages *messages, const char *service,
         struct recipient *recipient = announcement_add(announcement, receiver);
         if (!messenger_send(messages->messenger, receiver, &message, 0, on_announcement_outcome,
                             recipient)) {
-            on_receiver_answer(recipient, MESSAGE_FAILED, "this node can't send now");
+            on_receiver_answer(recipient, MESSAGE_FAILED,
+                               marked_format("this node can't send now"));
         }
     }
     /* If nothing was sent, the callback would fire inside this call, which it must not. */
@@ -114,13 +116,15 @@ struct run_message {
 /* Summarizes the answers for the step's detail, as in "slack told; page: status 500". */
 static void on_all_told(void *context, const struct receiver_answer *answers, uint32_t count) {
     struct run_message *told = context;
-    char words[REASON_SIZE] = "";
+    struct marked_text words =
+        count == 0 ? marked_format("the spec has nobody to tell") : MARKED_EMPTY;
     for (uint32_t i = 0; i < count; i++) {
-        (void)TEXT_APPEND(words, "%s%.63s%s%.120s", i == 0 ? "" : "; ", answers[i].receiver,
-                          answers[i].is_good ? " told" : ": ",
-                          answers[i].is_good ? "" : answers[i].words);
+        struct marked_text answer =
+            answers[i].is_good ? MARKED_EMPTY : marked_cut(answers[i].words, 120);
+        marked_append(&words, "%-s%-.63s%-s" MARKED, i == 0 ? "" : "; ", answers[i].receiver,
+                      answers[i].is_good ? " told" : ": ", MARKED_ARGS(answer));
     }
-    told->on_told(told->context, count == 0 ? "the spec has nobody to tell" : words);
+    told->on_told(told->context, words);
     free(told);
 }
 
@@ -159,15 +163,15 @@ static void send_step_message(struct announcement *announcement, const struct su
     (void)TEXT_COPY(told.service, run->service);
     (void)TEXT_COPY(told.told.receiver, receiver->name);
     if (is_held_back(subject, receiver->delay_ms[message->severity], known)) {
-        on_receiver_answer(recipient, MESSAGE_DROPPED, "its delay isn't over");
+        on_receiver_answer(recipient, MESSAGE_DROPPED, marked_format("its delay isn't over"));
     } else if (number != MESSAGE_NONE && known >= number) {
-        on_receiver_answer(recipient, MESSAGE_SENT, "");
+        on_receiver_answer(recipient, MESSAGE_SENT, MARKED_EMPTY);
     } else if (number != MESSAGE_NONE
                    ? !outbox_send(announcement->messages, receiver, message, &told,
                                   on_receiver_answer, recipient)
                    : !messenger_send(announcement->messages->messenger, receiver, message,
                                      RUN_TRIES_FOR_MS, on_announcement_outcome, recipient)) {
-        on_receiver_answer(recipient, MESSAGE_FAILED, "this node can't send now");
+        on_receiver_answer(recipient, MESSAGE_FAILED, marked_format("this node can't send now"));
     }
 }
 

@@ -29,7 +29,7 @@ struct letter {
         /* Sets of the receiver's addresses, as bits: those in the current try, those that have the
          * mail, and those that were refused permanently. */
         uint32_t asked, reached, refused;
-        char refusals[REASON_SIZE];
+        struct marked_text refusals;
     } mail;
     struct notify_receiver receiver;
     uint32_t delay_ms;
@@ -53,14 +53,14 @@ struct messenger {
 #define LETTER_TEST_TIMEOUT_MS 15000 /* short, because a person waits for a test */
 
 /* messenger.c: reports the letter's final outcome, and frees the letter. */
-void letter_end(struct letter *letter, enum message_outcome outcome, const char *words);
+void letter_end(struct letter *letter, enum message_outcome outcome, struct marked_text words);
 /* Ends a try. The letter is tried again later if `result` is DELIVERY_AGAIN and time is left.
  * Otherwise the letter ends and is freed. */
 void letter_end_try(struct letter *letter, enum delivery_result result,
-                    const struct http_response *response, const char *words);
+                    const struct http_response *response, struct marked_text words);
 /* Judges the answer to a try, and words it for people. */
 enum delivery_result letter_judge(const struct letter *letter, const struct http_response *response,
-                                  enum delivery_proof proof, char words[REASON_SIZE]);
+                                  enum delivery_proof proof, struct marked_text *ret_words);
 /* Whether `older` has to reach the receiver before `letter`. */
 bool letter_follows(const struct letter *letter, const struct letter *older);
 

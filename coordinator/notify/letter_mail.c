@@ -42,16 +42,16 @@ uint32_t letter_free_addresses(const struct letter *letter) {
     return bits;
 }
 
-static void append_words(char words[REASON_SIZE], const char *more) {
-    if (more[0] != '\0') {
-        (void)text_append(words, REASON_SIZE, "%s%s", words[0] == '\0' ? "" : "; ", more);
+static void append_words(struct marked_text *words, struct marked_text more) {
+    if (!marked_is_empty(&more)) {
+        marked_append(words, "%-s" MARKED, marked_is_empty(words) ? "" : "; ", MARKED_ARGS(more));
     }
 }
 
 /* Records the server's answer for each address of this try, and appends the temporary refusals to
  * `deferrals`. Returns false if the try failed for a reason other than its addresses. */
 static bool take_answers(struct letter *letter, bool is_taken, const struct mail_answer *answer,
-                         char deferrals[REASON_SIZE]) {
+                         struct marked_text *deferrals) {
     struct addresses addresses;
     bool are_all_refused = true;
     split_addresses(&letter->receiver, &addresses);
@@ -60,12 +60,11 @@ static bool take_answers(struct letter *letter, bool is_taken, const struct mail
             continue;
         }
         long class = answer->code / 100;
-        char refusal[REASON_SIZE];
-        (void)snprintf(refusal, sizeof refusal, "%.100s is refused: %s", addresses.items[i],
-                       answer->line);
+        struct marked_text refusal =
+            marked_format("%.100s is refused: %s", addresses.items[i], answer->line);
         if (class == 5) {
             letter->mail.refused |= 1u << i;
-            append_words(letter->mail.refusals, refusal);
+            append_words(&letter->mail.refusals, refusal);
         } else if (class == 4) {
             append_words(deferrals, refusal);
         } else {
@@ -78,39 +77,37 @@ static bool take_answers(struct letter *letter, bool is_taken, const struct mail
 }
 
 /* "the server took the mail for 1 of 2 addresses; b@x.org is refused: 550 User unknown" */
-static void describe(const struct letter *letter, const char *trouble, char words[REASON_SIZE]) {
+static struct marked_text describe(const struct letter *letter, struct marked_text trouble) {
     const uint32_t all = letter->mail.reached | letter->mail.refused | owed_addresses(letter);
-    words[0] = '\0';
+    struct marked_text words = {0};
     if (letter->mail.reached != 0) {
-        (void)snprintf(words, REASON_SIZE, "the server took the mail for %d of %d addresses",
-                       __builtin_popcount(letter->mail.reached), __builtin_popcount(all));
+        words = marked_format("the server took the mail for %d of %d addresses",
+                              __builtin_popcount(letter->mail.reached), __builtin_popcount(all));
     }
-    append_words(words, letter->mail.refusals);
-    append_words(words, trouble);
-    (void)text_make_line(text_clean(words));
+    append_words(&words, letter->mail.refusals);
+    append_words(&words, trouble);
+    return marked_line(words);
 }
 
 static void on_mail(void *context, const struct http_response *response,
                     const struct mail_answer *answers) {
     struct letter *letter = context;
     struct messenger *messenger = letter->messenger;
-    char trouble[REASON_SIZE] = "";
-    char words[REASON_SIZE];
+    struct marked_text trouble = {0};
     enum delivery_result result = delivery_judge(response);
     letter->mail.call = NULL;
-    if (!take_answers(letter, result == DELIVERY_DONE, answers, trouble)) {
-        append_words(trouble, response->error.message);
+    if (!take_answers(letter, result == DELIVERY_DONE, answers, &trouble)) {
+        append_words(&trouble, error_marked(&response->error));
     } else if (owed_addresses(letter) != 0) {
         result = DELIVERY_AGAIN;
     } else {
         result = letter->mail.refused != 0 ? DELIVERY_REFUSED : DELIVERY_DONE;
     }
-    if (result == DELIVERY_AGAIN && trouble[0] == '\0') {
-        append_words(trouble, "the others wait for an earlier mail");
+    if (result == DELIVERY_AGAIN && marked_is_empty(&trouble)) {
+        append_words(&trouble, marked_format("the others wait for an earlier mail"));
     }
-    describe(letter, trouble, words);
     letter->is_partly = letter->mail.reached != 0;
-    letter_end_try(letter, result, response, words);
+    letter_end_try(letter, result, response, describe(letter, trouble));
     delivery_end_part(&messenger->end);
 }
 

@@ -23,8 +23,8 @@ static bool has_id(const json_t *list, const char *id) {
 /* Returns the JSON array in the response. If there is none, ends the try as failed and returns
  * NULL. */
 static json_t *take_list(struct letter *letter, const struct http_response *response) {
-    char words[REASON_SIZE];
-    enum delivery_result result = letter_judge(letter, response, PROOF_LIST, words);
+    struct marked_text words;
+    enum delivery_result result = letter_judge(letter, response, PROOF_LIST, &words);
     json_t *list = result != DELIVERY_DONE
                        ? NULL
                        : json_loadb(response->body, response->body_size_bytes, 0, NULL);
@@ -51,11 +51,10 @@ static void on_components(void *context, const struct http_response *response) {
     }
     bool is_whole = json_array_size(components) < COMPONENTS_A_PAGE;
     json_decref(components);
-    char words[REASON_SIZE] =
-        "the key, the page and the components are right; nothing was published";
+    struct marked_text words =
+        marked_format("the key, the page and the components are right; nothing was published");
     if (missing != NULL) {
-        (void)snprintf(
-            words, sizeof words,
+        words = marked_format(
             is_whole
                 ? "the page has no component %s; correct `components`"
                 : "the key and the page are right; the page has too many components to check %s",
@@ -94,17 +93,20 @@ static void on_incidents(void *context, const struct http_response *response) {
     json_decref(incidents);
     bool may_be_new = clock_boottime_ms(&letter->messenger->clock) < letter->begun_ms + SETTLE_MS;
     if (message->test && letter->receiver.component_count == 0) {
-        letter_end(letter, MESSAGE_SENT,
-                   "the key and the page are right; nothing was published. Add `components`, or "
-                   "subscribers hear of no incident");
+        letter_end(
+            letter, MESSAGE_SENT,
+            marked_format(
+                "the key and the page are right; nothing was published. Add `components`, or "
+                "subscribers hear of no incident"));
     } else if (is_told) {
-        letter_end(letter, MESSAGE_SENT, "it was there already");
+        letter_end(letter, MESSAGE_SENT, marked_format("it was there already"));
     } else if (is_open || message->opens || message->test) {
         letter->page.has_looked = true; /* the next try writes */
     } else if (may_be_new && (message->closes || message->kind == MESSAGE_STOPPED)) {
-        letter_end_try(letter, DELIVERY_AGAIN, response, "the incident isn't listed yet");
+        letter_end_try(letter, DELIVERY_AGAIN, response,
+                       marked_format("the incident isn't listed yet"));
     } else {
-        letter_end(letter, MESSAGE_SENT, "no incident is open");
+        letter_end(letter, MESSAGE_SENT, marked_format("no incident is open"));
     }
 }
 
@@ -112,8 +114,8 @@ static void on_incidents(void *context, const struct http_response *response) {
 
 static void on_written(void *context, const struct http_response *response) {
     struct letter *letter = context;
-    char words[REASON_SIZE];
-    enum delivery_result result = letter_judge(letter, response, PROOF_INCIDENT, words);
+    struct marked_text words;
+    enum delivery_result result = letter_judge(letter, response, PROOF_INCIDENT, &words);
     /* A change that seems to have failed may have arrived, so the next try reads the incidents
      * again, and waits until a new incident is listed. After a success there is no next try. */
     memset(&letter->page, 0, sizeof letter->page);

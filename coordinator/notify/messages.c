@@ -11,18 +11,18 @@
 #include "notify/compose.h"
 #include "replica/replica.h"
 
-void messages_note_receiver(struct messages *messages, const char *name, const char *words) {
+void messages_note_receiver(struct messages *messages, const char *name, struct marked_text words) {
     uint32_t i = 0;
     while (i < messages->trouble_count && !text_equal(messages->troubles[i].receiver, name)) {
         i++;
     }
-    if (words[0] == '\0') {
+    if (marked_is_empty(&words)) {
         if (i < messages->trouble_count) {
             messages->troubles[i] = messages->troubles[--messages->trouble_count];
         }
     } else if (i < RECEIVER_MAX) {
         (void)TEXT_COPY(messages->troubles[i].receiver, name);
-        (void)TEXT_COPY(messages->troubles[i].words, words);
+        (void)TEXT_COPY(messages->troubles[i].words, words.whole);
         messages->trouble_count += i == messages->trouble_count;
     }
 }
@@ -84,7 +84,7 @@ static void propose_told(struct outgoing *outgoing) {
 }
 
 static void note_outcome(const struct outgoing *outgoing, enum message_outcome outcome,
-                         const char *words) {
+                         struct marked_text words) {
     const struct command_told *told = &outgoing->told;
     if (outcome == MESSAGE_SENT) {
         LOG_EVENT(MESSAGE_SENT, LOG_TEXT("to", told->told.receiver),
@@ -93,14 +93,15 @@ static void note_outcome(const struct outgoing *outgoing, enum message_outcome o
                   LOG_U64("number", told->told.number));
     } else {
         LOG_EVENT(MESSAGE_NOT_SENT, LOG_TEXT("to", told->told.receiver),
-                  LOG_TEXT("service", told->service), LOG_TEXT("why", words),
+                  LOG_TEXT("service", told->service), LOG_TEXT("why", words.whole),
                   LOG_BOOL("again", !message_outcome_is_final(outcome)));
     }
     messages_note_receiver(outgoing->messages, told->told.receiver,
-                           outcome == MESSAGE_SENT ? "" : words);
+                           outcome == MESSAGE_SENT ? MARKED_EMPTY : words);
 }
 
-static void on_outgoing_outcome(void *context, enum message_outcome outcome, const char *words) {
+static void on_outgoing_outcome(void *context, enum message_outcome outcome,
+                                struct marked_text words) {
     struct outgoing *outgoing = context;
     bool is_dropped = outcome == MESSAGE_DROPPED || outgoing->messages->is_closing;
     outgoing->is_sending = !message_outcome_is_final(outcome);

@@ -21,7 +21,7 @@ static uint64_t now_of(const struct messenger *messenger) {
 
 /* --- how it ended --- */
 
-void letter_end(struct letter *letter, enum message_outcome outcome, const char *words) {
+void letter_end(struct letter *letter, enum message_outcome outcome, struct marked_text words) {
     struct letter **at = &letter->messenger->letters;
     while (*at != letter) {
         at = &(*at)->next;
@@ -50,7 +50,7 @@ static struct pace *pace_of(struct messenger *messenger, const struct notify_rec
 }
 
 void letter_end_try(struct letter *letter, enum delivery_result result,
-                    const struct http_response *response, const char *words) {
+                    const struct http_response *response, struct marked_text words) {
     struct messenger *messenger = letter->messenger;
     uint64_t now_ms = now_of(messenger);
     letter->sending = false;
@@ -64,7 +64,7 @@ void letter_end_try(struct letter *letter, enum delivery_result result,
         pace_of(messenger, &letter->receiver)->next_ms = now_ms + response->retry_after_ms;
     }
     if (response->error.code == ERROR_CANCELLED) {
-        letter_end(letter, MESSAGE_DROPPED, "this node ends");
+        letter_end(letter, MESSAGE_DROPPED, marked_format("this node ends"));
     } else if (result == DELIVERY_REFUSED || letter->next_ms > letter->end_ms) {
         letter_end(letter, MESSAGE_FAILED, words);
     } else {
@@ -74,7 +74,7 @@ void letter_end_try(struct letter *letter, enum delivery_result result,
 }
 
 enum delivery_result letter_judge(const struct letter *letter, const struct http_response *response,
-                                  enum delivery_proof proof, char words[REASON_SIZE]) {
+                                  enum delivery_proof proof, struct marked_text *ret_words) {
     const struct notify_receiver *receiver = &letter->receiver;
     const char *unproven;
     enum delivery_result result = delivery_prove(response, proof, &unproven);
@@ -82,25 +82,27 @@ enum delivery_result letter_judge(const struct letter *letter, const struct http
      * quoted. */
     bool is_secret = receiver->kind == RECEIVER_WEBHOOK && !config_is_url(receiver->webhook);
     size_t size = is_secret ? 0 : response->body_size_bytes;
+    struct marked_text words;
     if (response->error.code != ERROR_OK) {
-        (void)snprintf(words, REASON_SIZE, "%s", response->error.message);
+        words = error_marked(&response->error);
     } else if (unproven != NULL) {
-        (void)snprintf(words, REASON_SIZE, "HTTP %ld, but %s", response->status, unproven);
+        words = marked_format("HTTP %ld, but %-s", response->status, unproven);
     } else {
-        (void)snprintf(words, REASON_SIZE, "HTTP %ld%s%.*s", response->status,
-                       size == 0 ? "" : ": ", size < 120 ? (int)size : 120, response->body);
+        words = marked_format("HTTP %ld%-s%.*s", response->status, size == 0 ? "" : ": ",
+                              size < 120 ? (int)size : 120, response->body);
     }
-    (void)text_make_line(text_clean(words));
+    *ret_words = marked_line(words);
     return result;
 }
 
 /* Handles the answer of Slack or of a webhook. */
 static void on_answer(void *context, const struct http_response *response) {
     struct letter *letter = context;
-    char words[REASON_SIZE];
+    struct marked_text words;
     enum delivery_proof proof =
         letter->receiver.kind == RECEIVER_SLACK ? PROOF_SLACK : PROOF_WEBHOOK;
-    letter_end_try(letter, letter_judge(letter, response, proof, words), response, words);
+    enum delivery_result result = letter_judge(letter, response, proof, &words);
+    letter_end_try(letter, result, response, words);
 }
 
 /* --- sending --- */
@@ -152,12 +154,13 @@ static void try_letter(struct letter *letter) {
     struct error error = {0};
     if (messenger_read_secret(&letter->receiver, messenger->secrets, secret, &error) != ERROR_OK) {
         /* A person may mend the secret, so the letter is tried again. */
-        letter_end_try(letter, DELIVERY_AGAIN, &nothing, error.message);
+        letter_end_try(letter, DELIVERY_AGAIN, &nothing, error_marked(&error));
     } else {
         letter->sending = send_by_kind(letter, secret);
         pace_of(messenger, &letter->receiver)->next_ms = now_of(messenger) + GAP_MS;
         if (!letter->sending) {
-            letter_end_try(letter, DELIVERY_AGAIN, &nothing, "no memory or no thread to send it");
+            letter_end_try(letter, DELIVERY_AGAIN, &nothing,
+                           marked_format("no memory or no thread to send it"));
         }
     }
     explicit_bzero(secret, sizeof secret);
@@ -190,7 +193,8 @@ static void on_look(uv_timer_t *timer) {
             try_letter(letter);
         } else if (!letter->sending && letter->message.test &&
                    free_ms > now_ms + LETTER_TEST_TIMEOUT_MS) {
-            letter_end(letter, MESSAGE_FAILED, "it wants no more messages for a while");
+            letter_end(letter, MESSAGE_FAILED,
+                       marked_format("it wants no more messages for a while"));
         }
     }
     if (messenger->letters == NULL) {
@@ -228,7 +232,7 @@ static void drop(struct messenger *messenger, bool tests) {
     for (struct letter *letter = messenger->letters; letter != NULL; letter = next) {
         next = letter->next;
         if (!letter->sending && (tests || !letter->message.test)) {
-            letter_end(letter, MESSAGE_DROPPED, "another node goes on");
+            letter_end(letter, MESSAGE_DROPPED, marked_format("another node goes on"));
         }
     }
 }

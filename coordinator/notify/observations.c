@@ -40,11 +40,11 @@ static void compose(const struct state *state, const struct move *move, struct m
                    ret->from, ret->to, ADVICE(history, ret->service));
 }
 
-static void on_outcome(void *context, enum message_outcome outcome, const char *words) {
+static void on_outcome(void *context, enum message_outcome outcome, struct marked_text words) {
     struct observer_told *told = context;
     if (outcome != MESSAGE_DROPPED) {
         messages_note_receiver(told->messages, told->receiver,
-                               outcome == MESSAGE_SENT ? "" : words);
+                               outcome == MESSAGE_SENT ? MARKED_EMPTY : words);
     }
 }
 

@@ -21,10 +21,10 @@ static void answer_here(struct operator_request *request) {
         json_t *row = json_object();
         document_set(row, "receiver", document_text(answers[i].kind));
         document_set(row, "result",
-                     document_text(answers[i].is_good            ? "reached"
-                                   : answers[i].words[0] == '\0' ? "SILENT"
-                                                                 : "FAILED"));
-        document_set(row, "answer", document_text(answers[i].words));
+                     document_text(answers[i].is_good                   ? "reached"
+                                   : marked_is_empty(&answers[i].words) ? "SILENT"
+                                                                        : "FAILED"));
+        document_set(row, "answer", document_text(answers[i].words.whole));
         document_append(answer.document, row);
     }
     request_answer(request, &answer);

@@ -16,7 +16,7 @@ static void on_tried(void *context, const struct receiver_answer *answers, uint3
         document_set(row, "receiver", document_text(answers[i].receiver));
         document_set(row, "kind", document_text(answers[i].kind));
         document_set(row, "result", document_text(answers[i].is_good ? "reached" : "FAILED"));
-        document_set(row, "answer", document_text(answers[i].words));
+        document_set(row, "answer", document_text(answers[i].words.whole));
         document_append(rows, row);
         failed += !answers[i].is_good;
     }

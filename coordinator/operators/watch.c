@@ -94,7 +94,8 @@ static void add_waits_of(uint32_t told[STEP_MAX + 1], const struct facts *facts,
     const struct execution *execution = &facts->state->services[service].execution;
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        const char *words = facts_read_step_trouble(facts, service, i);
+        const struct marked_text trouble = facts_read_step_trouble(facts, service, i);
+        const char *words = trouble.whole;
         if (words[0] == '\0' || !is_worth_telling(execution, step) ||
             !is_news(&told[i], event->epoch, words)) {
             continue;

@@ -91,7 +91,8 @@ static bool may_hold_move(const struct service *s, const struct step *step) {
 }
 
 /* Returns why step `i` has failed or makes no progress, or "". */
-static const char *find_error(const struct knowledge *known, const struct service *s, uint32_t i) {
+static struct marked_text find_error(const struct knowledge *known, const struct service *s,
+                                     uint32_t i) {
     const struct execution *execution = &s->execution;
     const struct step *step = &execution->steps[i];
     /* Use the step's `detail` only if the step itself has failed. If a step was merely ended along
@@ -136,13 +137,13 @@ static void note_hold(const struct knowledge *known, const struct service *s,
     }
     for (uint32_t i = 0; i < execution->step_count; i++) {
         const struct step *step = &execution->steps[i];
-        const char *error = may_hold_move(s, step) ? find_error(known, s, i) : "";
+        struct marked_text error = may_hold_move(s, step) ? find_error(known, s, i) : MARKED_EMPTY;
         uint64_t held_ms = find_held_ms(known, execution, i);
-        if (error[0] != '\0' && held_ms > longest_ms) {
+        if (!marked_is_empty(&error) && held_ms > longest_ms) {
             longest_ms = held_ms;
             ret->held_ms = held_ms;
             (void)TEXT_COPY(ret->held_step, step->name);
-            copy_words(ret->held_error, error);
+            copy_words(ret->held_error, error.whole);
         }
     }
 }
@@ -165,9 +166,9 @@ struct sight {
     char words[REASON_SIZE];
 };
 
-static struct sight see_unserved(const char *words, uint64_t seen_ms) {
+static struct sight see_unserved(struct marked_text words, uint64_t seen_ms) {
     struct sight sight = {.result = SIGHT_UNSERVED, .seen_ms = seen_ms};
-    copy_words(sight.words, words);
+    copy_words(sight.words, words.whole);
     return sight;
 }
 

@@ -8,8 +8,10 @@
 
 const struct readings readings_none;
 
-static const char *why_unread(const struct readings *readings) {
-    return readings_are_leaders(readings) ? "not read yet" : "only the leader reads it";
+static struct marked_text why_unread(const struct readings *readings) {
+    static const struct marked_text on_leader = MARKED_OF("not read yet");
+    static const struct marked_text elsewhere = MARKED_OF("only the leader reads it");
+    return readings_are_leaders(readings) ? on_leader : elsewhere;
 }
 
 /* --- zones, replica sets and latches --- */
@@ -35,7 +37,6 @@ struct target_facts readings_target(const struct readings *readings, const struc
         return (struct target_facts){.result = TARGET_NOT_READ, .words = why_unread(readings)};
     }
     struct target_facts target = found->facts;
-    target.words = found->words;
     target.points_to = found->points_to;
     target.ttl = found->ttl;
     return target;
@@ -184,9 +185,9 @@ struct copies_facts readings_copies(const struct readings *readings, const struc
         return (struct copies_facts){.words = why_unread(readings)};
     }
     struct copies_facts copies = found->facts;
-    bool raise_has_failed = found->raise_trouble[0] != '\0' &&
+    bool raise_has_failed = !marked_is_empty(&found->raise_trouble) &&
                             found->raise_suspect_index == state->services[service].suspect.index;
-    copies.words = raise_has_failed ? found->raise_trouble : found->words;
+    copies.words = raise_has_failed ? found->raise_trouble : found->facts.words;
     copies.caution = found->caution;
     copies.manager = found->manager[0] == '\0' ? NULL : found->manager;
     if (found->quota != NULL && found->quota->is_known) {
@@ -202,11 +203,10 @@ struct backup_facts readings_backup(const struct readings *readings, const struc
     const struct backup_reading *found =
         readings_find_row(readings, state, service)->of_spec.backups[backup];
     if (found == NULL) {
-        return (struct backup_facts){.key = "", .trouble = ""};
+        return (struct backup_facts){.key = ""};
     }
     struct backup_facts listed = found->facts;
     listed.key = found->key;
-    listed.trouble = found->trouble;
     return listed;
 }
 
@@ -237,20 +237,20 @@ struct source_doubts readings_alarm_doubts(const struct readings *readings,
 
 /* --- steps and runs --- */
 
-const char *readings_step_trouble(const struct readings *readings, const struct state *state,
-                                  uint32_t service, uint32_t step) {
+struct marked_text readings_step_trouble(const struct readings *readings, const struct state *state,
+                                         uint32_t service, uint32_t step) {
     assert(step < STEP_MAX);
     const struct service_row *row = readings_find_row(readings, state, service);
     bool counts = row->troubles_epoch == state->services[service].execution.epoch &&
                   row->step_troubles[step] != NULL;
-    return counts ? row->step_troubles[step] : "";
+    return counts ? *row->step_troubles[step] : MARKED_EMPTY;
 }
 
-const char *readings_run_trouble(const struct readings *readings, uint64_t number) {
+struct marked_text readings_run_trouble(const struct readings *readings, uint64_t number) {
     for (uint32_t i = 0; i < RUN_MAX; i++) {
         if (readings->run_troubles[i].number == number) {
             return readings->run_troubles[i].words;
         }
     }
-    return "";
+    return MARKED_EMPTY;
 }

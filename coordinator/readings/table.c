@@ -158,15 +158,17 @@ void service_row_set_database_warnings(struct service_row *row, uint32_t databas
 }
 
 void service_row_set_step_trouble(struct service_row *row, uint64_t epoch, uint32_t step,
-                                  const char *words) {
+                                  struct marked_text words) {
     assert(step < STEP_MAX);
     if (row->troubles_epoch != epoch) {
         discard_step_troubles(row);
         row->troubles_epoch = epoch;
     }
-    char **kept = &row->step_troubles[step];
-    if (!text_equal(*kept == NULL ? "" : *kept, words)) {
-        free(*kept);
-        *kept = allocate_text(words);
+    struct marked_text **kept = &row->step_troubles[step];
+    if (*kept == NULL && !marked_is_empty(&words)) {
+        *kept = allocate_zeroed(sizeof **kept);
+    }
+    if (*kept != NULL) {
+        **kept = words;
     }
 }

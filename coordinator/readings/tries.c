@@ -73,7 +73,7 @@ static bool say_capacity_obstacle(const struct readings *readings, const struct 
                        spec->name, name);
     } else if (!copies.known) {
         (void)snprintf(why, TRY_OBSTACLE_SIZE, "the size of %s in %s can't be read: %s", spec->name,
-                       name, copies.words);
+                       name, copies.words.whole);
         (void)text_clean(text_make_line(why));
     } else if (copies.least > spec->standby) {
         (void)snprintf(why, TRY_OBSTACLE_SIZE,

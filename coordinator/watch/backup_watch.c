@@ -65,9 +65,7 @@ static struct location *find_location(const struct backup_watch *watch,
 }
 
 static void note_trouble(struct location *location, const struct error *error) {
-    (void)snprintf(location->reading.trouble, sizeof location->reading.trouble, "%.*s",
-                   REASON_SIZE - 1, error->message);
-    (void)text_make_line(text_clean(location->reading.trouble));
+    location->reading.facts.trouble = marked_line(error_marked(error));
 }
 
 static_assert(BACKUP_KEY_SIZE == S3_KEY_SIZE);
@@ -119,7 +117,7 @@ static void on_listed(void *context, const struct error *error, const struct s3_
         backup_history_read(&location->backup, listing, wall_ms, &reading->facts);
         reading->facts.read_ms = now_ms;
         (void)TEXT_COPY(reading->key, listing->key);
-        reading->trouble[0] = '\0';
+        reading->facts.trouble = MARKED_EMPTY;
     }
     write_reading(location->watch, location);
 }

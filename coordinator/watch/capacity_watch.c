@@ -129,7 +129,7 @@ static void write_reading(struct capacity_watch *watch, const struct error *erro
     if (error != NULL) {
         found->facts.read_ms = now_ms;
         found->facts.known = false;
-        (void)TEXT_COPY(found->words, error->message);
+        found->facts.words = error_marked(error);
         return;
     }
     const struct driver_copies *read = &seen->copies;
@@ -144,7 +144,7 @@ static void write_reading(struct capacity_watch *watch, const struct error *erro
                                          .ready = read->ready,
                                          .least = is_scaled ? read->floor : read->asked,
                                          .scales_to = is_scaled ? read->ceiling : 0};
-    (void)TEXT_COPY(found->words, seen->warning[0] != '\0' ? seen->warning : read->obstacle);
+    found->facts.words = !marked_is_empty(&seen->warning) ? seen->warning : read->obstacle;
     (void)TEXT_COPY(found->manager, read->manager);
     found->caution = seen->caution[0] == '\0' ? NULL : allocate_text(seen->caution);
     found->quota = watch->quotas == NULL ? NULL : vcpu_watch_want(watch->quotas, &seen->pool);

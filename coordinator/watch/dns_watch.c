@@ -318,9 +318,8 @@ static void on_health_check_read(void *context, const struct error *error,
     struct set_check *worst = &round->gathered.regions[set->region];
     if (check->result > worst->result) {
         worst->result = check->result;
-        (void)snprintf(worst->words, sizeof worst->words, "%.80s %s: %.160s", record->name,
-                       record->type, check->words);
-        (void)text_clean(worst->words);
+        worst->words = marked_format("%-.80s %-s: " MARKED, record->name, record->type,
+                                     MARKED_ARGS(marked_cut(check->words, 160)));
     }
     continue_check_round(watch);
 }

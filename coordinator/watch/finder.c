@@ -77,9 +77,9 @@ static void take_zone(struct search *search, const struct read *read,
     const struct zone_view view = {state_of(search), search->service, read->index,
                                    &read->target.zone, reading};
     clue->regions = 0;
-    (void)TEXT_COPY(clue->words,
-                    reading->obstacle[0] != '\0' ? reading->obstacle : reading->summary);
-    for (uint32_t r = 0; r < spec->region_count && reading->obstacle[0] == '\0'; r++) {
+    (void)TEXT_COPY(clue->words, !marked_is_empty(&reading->obstacle) ? reading->obstacle.whole
+                                                                      : reading->summary);
+    for (uint32_t r = 0; r < spec->region_count && marked_is_empty(&reading->obstacle); r++) {
         char diff[REASON_SIZE];
         struct error error;
         if (spec_may_serve(spec, search->service, r) &&
@@ -230,7 +230,7 @@ static void on_answered(void *context, const struct dns_answers *answers) {
         search->found.answers_may_be_old |= answers->may_be_cached || answers->may_lag;
     } else {
         clue->is_read = false;
-        (void)TEXT_COPY(clue->words, answers->words);
+        (void)TEXT_COPY(clue->words, answers->words.whole);
     }
     if (poller_has_current_spec(&search->finder->poller)) {
         ask_next_record(search);

@@ -100,8 +100,8 @@ static void log_changed_finding(const struct inspector *inspector,
     const struct inspection *finding = &inspector->pending;
     const struct spec_service *spec =
         &poller_state(&inspector->poller)->spec.services[inspector->service];
-    bool same =
-        before->facts.result == finding->facts.result && text_equal(before->words, finding->words);
+    bool same = before->facts.result == finding->facts.result &&
+                text_equal(before->facts.words.whole, finding->facts.words.whole);
     if (same ||
         (before->facts.result == TARGET_NOT_READ && finding->facts.result == TARGET_RIGHT)) {
         return;
@@ -113,7 +113,7 @@ static void log_changed_finding(const struct inspector *inspector,
     const struct log_field fields[] = {
         LOG_TEXT("service", spec->name),
         LOG_TEXT("zone", target_name_at(spec, inspector->target_index)),
-        LOG_TEXT("why", finding->words),
+        LOG_TEXT("why", finding->facts.words.whole),
     };
     log_write(event, fields, ARRAY_LENGTH(fields));
 }
@@ -197,7 +197,6 @@ static void on_target_read(void *context, const struct error *error,
             target_judge_reading(state, s, inspector->target_index, &inspector->target, reading,
                                  finding);
         }
-        (void)text_clean(finding->words);
         finding->facts.read_ms = poller_now_ms(&inspector->poller);
         finding->spec_index = state->spec_index;
         log_changed_finding(inspector, kept);

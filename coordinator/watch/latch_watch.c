@@ -282,9 +282,9 @@ static void on_survey_zone(void *context, const struct error *error,
     struct survey *survey = context;
     uint32_t service = survey->watch->poller.is_closing ? NONE_INDEX : find_service(survey);
     struct error problem = error != NULL ? *error : spec_changed;
-    bool has_obstacle = error == NULL && reading->obstacle[0] != '\0';
+    bool has_obstacle = error == NULL && !marked_is_empty(&reading->obstacle);
     if (has_obstacle) {
-        error_fill(&problem, ERROR_CONFLICT, "%s", reading->obstacle);
+        error_fill(&problem, ERROR_CONFLICT, MARKED, MARKED_ARGS(reading->obstacle));
     }
     if (error != NULL || has_obstacle || service == NONE_INDEX) {
         end_survey(survey, &problem, NULL);

@@ -320,7 +320,7 @@ static void on_test_write(void *context, const struct error *error, const char *
 
 static void on_test_capacity(void *context, const struct error *error,
                              const struct capacity_seen *seen) {
-    on_test_write(context, error, error == NULL && seen->lacks_rights ? seen->warning : NULL);
+    on_test_write(context, error, error == NULL && seen->lacks_rights ? seen->warning.whole : NULL);
 }
 
 static void begin_test(struct reach_watch *watch, const struct state *state,

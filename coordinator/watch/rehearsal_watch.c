@@ -343,7 +343,7 @@ static void on_sent(void *context, const struct driver_sent *sent) {
         give_up(it, false, "not rehearsed, because a policy forbids the TXT record ",
                 it->record.fence_name);
     } else if (sent->reply != DRIVER_REPLY_ACCEPTED) {
-        note_failure(it, sent->message);
+        note_failure(it, sent->message.whole);
     } else if (it->is_deleting || it->is_leaving) {
         it->has_left = it->is_deleting && it->is_leaving;
     } else {
@@ -436,7 +436,7 @@ static bool knows_servers(struct rehearsed *it) {
     bool can_query = zone_can_query(driver_of(it), &target.zone, &why);
     const struct zone_servers *servers = zone_servers_learn(driver_of(it), &target.zone);
     if (!can_query && why.result == ANSWERS_PRIVATE) {
-        give_up(it, false, "not rehearsed, because ", why.words);
+        give_up(it, false, "not rehearsed, because ", why.words.whole);
     } else if (finding->result == REHEARSAL_OFF && can_query) {
         finding->result = is_own(it) ? REHEARSAL_PENDING : REHEARSAL_SKIPPED;
         (void)TEXT_COPY(finding->words, "not rehearsed yet");

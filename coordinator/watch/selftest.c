@@ -174,10 +174,10 @@ static void handle_no_effect(struct selftest *test) {
         poller_continue_in(&test->poller, POLL_MAX_MS);
     } else if (is_refused && sent->for_good) {
         selftest_end_check(test, is_deleting(test) ? SELFTEST_FOREIGN : SELFTEST_REFUSED,
-                           sent->message);
+                           sent->message.whole);
     } else {
         selftest_retry_or_fail(test, is_refused ? SELFTEST_DENIED : SELFTEST_NO_ANSWER,
-                               sent->message);
+                               sent->message.whole);
     }
 }
 
@@ -250,7 +250,7 @@ static struct versions versions_in(const struct selftest *test,
                                    const struct driver_reading *reading) {
     const struct driver_target target = move_target(test);
     struct versions seen = {reading->fence_present ? FOREIGN : ABSENT,
-                            reading->obstacle[0] == '\0' ? FOREIGN : ABSENT};
+                            marked_is_empty(&reading->obstacle) ? FOREIGN : ABSENT};
     for (int version = 0; version < VERSION_COUNT; version++) {
         struct zone_value value = {.action = ZONE_VALUES};
         uint32_t differing = 1;
@@ -289,7 +289,7 @@ static void judge_trial(struct selftest *test, const struct driver_reading *read
     } else if (seen.fence == FOREIGN || seen.record == FOREIGN) {
         selftest_end_check(test, SELFTEST_FOREIGN, "");
     } else {
-        selftest_end_check(test, SELFTEST_PARTLY_APPLIED, test->sent.message);
+        selftest_end_check(test, SELFTEST_PARTLY_APPLIED, test->sent.message.whole);
     }
 }
 
@@ -396,7 +396,7 @@ static void poll_test(struct poller *poller) {
     } else if (yields) {
         selftest_end_check(test, SELFTEST_YIELDED, "");
     } else if (poller_now_ms(poller) - test->check_began_ms >= SELFTEST_LIMIT_MS) {
-        selftest_end_check(test, SELFTEST_LATE, test->has_sent ? test->sent.message : "");
+        selftest_end_check(test, SELFTEST_LATE, test->has_sent ? test->sent.message.whole : "");
     } else if (test->check == SELFTEST_SERVERS) {
         selftest_check_servers(test);
     } else if (test->check == SELFTEST_LATCH) {
@@ -429,7 +429,7 @@ static void learn_servers_anew(struct selftest *test) {
     const struct driver_target target = fence_target(test);
     struct zone_servers *servers = zone_servers_learn(selftest_driver_of(test), &target.zone);
     if (servers != NULL) {
-        servers->trouble[0] = '\0';
+        servers->trouble = MARKED_EMPTY;
     }
 }
 

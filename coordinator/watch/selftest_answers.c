@@ -120,7 +120,7 @@ static void on_object_sent(void *context, const struct driver_sent *sent) {
         /* Each try reads the object anew, so a lost reply costs only the timing's accuracy. */
         bool is_denied = sent->reply == DRIVER_REPLY_REFUSED && !sent->retry_later;
         selftest_retry_or_fail(test, is_denied ? SELFTEST_DENIED : SELFTEST_NO_ANSWER,
-                               sent->message);
+                               sent->message.whole);
     }
 }
 

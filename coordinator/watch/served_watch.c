@@ -112,9 +112,8 @@ conclude(struct watched *watched, enum served_result result, const char *format,
     }
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(kept->words, sizeof kept->words, format, arguments);
+    kept->words = marked_vformat(format, arguments);
     va_end(arguments);
-    (void)text_clean(kept->words);
     kept->result = result;
     kept->asked_ms = watched->round.began_ms;
 }
@@ -141,7 +140,7 @@ static void on_requested(void *context, const struct url_finding findings[URL_FA
     enum served_result result = url_judge_finding(&findings[family], before);
     bool may_be_own = result == SERVED_UNKNOWN && findings[family].outcome != URL_REDIRECTED;
     char text[URL_FINDING_SIZE];
-    conclude(watched, result, "%.80s %s%s%s%s%s", url->host,
+    conclude(watched, result, "%-.80s %-s%-s%-s%-s%-s", url->host,
              url_describe_finding(&findings[family], text), is_in_active ? " in " : "",
              is_in_active ? state_of(watched)->spec.regions[active_of(watched)].name : "",
              family == URL_IPV6 ? " over IPv6" : "",
@@ -210,7 +209,7 @@ static void on_answered(void *context, const struct dns_answers *answers) {
     const struct spec_record *record = &spec_of(watched)->records[round->record++];
     if (answers->result == ANSWERS_ELSEWHERE) {
         conclude(watched, may_lag(watched, answers) ? SERVED_UNKNOWN : SERVED_NO,
-                 "%s, but %s is active", answers->words,
+                 MARKED ", but %-s is active", MARKED_ARGS(answers->words),
                  state_of(watched)->spec.regions[active_of(watched)].name);
         return;
     }
@@ -219,7 +218,8 @@ static void on_answered(void *context, const struct dns_answers *answers) {
         return;
     }
     if (!is_usable(record, answers)) {
-        conclude(watched, answers->is_empty ? SERVED_NO : SERVED_UNKNOWN, "%s", answers->words);
+        conclude(watched, answers->is_empty ? SERVED_NO : SERVED_UNKNOWN, MARKED,
+                 MARKED_ARGS(answers->words));
         return;
     }
     for (unsigned family = 0; family < URL_FAMILY_COUNT; family++) {

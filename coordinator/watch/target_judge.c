@@ -33,24 +33,22 @@ static bool judge_fence(const struct state *state, const struct service *service
     if (ours && fence.incarnation == incarnation && fence.epoch > service->epoch) {
         finding->facts.is_newer = true;
         finding->facts.remedy = TARGET_REMEDY_ADOPT;
-        (void)snprintf(finding->words, sizeof finding->words,
-                       "the fence is newer than the group (epoch %" PRIu64 ", here %" PRIu64
-                       "): the nodes' disks were restored from older copies",
-                       fence.epoch, service->epoch);
+        finding->facts.words =
+            marked_format("the fence is newer than the group (epoch %" PRIu64 ", here %" PRIu64
+                          "): the nodes' disks were restored from older copies",
+                          fence.epoch, service->epoch);
         return false;
     }
     bool is_of_newer_group = ours && fence.incarnation > incarnation;
     if (!ours || is_of_newer_group) {
-        (void)snprintf(finding->words, sizeof finding->words,
-                       "the fence is %.150s, not this service's",
-                       reading->fence_present ? reading->fence : "gone");
+        finding->facts.words = marked_format("the fence is %.150s, not this service's",
+                                             reading->fence_present ? reading->fence : "gone");
         finding->facts.remedy = TARGET_REMEDY_ADOPT;
         return false;
     }
     if (of_set && fence_is_of_old_side(&fence, service->forced_epoch)) {
-        (void)snprintf(finding->words, sizeof finding->words,
-                       "the config is older than the forced one (%.150s): the old side is up",
-                       reading->fence);
+        finding->facts.words = marked_format(
+            "the config is older than the forced one (%.150s): the old side is up", reading->fence);
         /* An earlier move forced a config on the replica set, and the members that have answered
          * now are those that it left out (the old side). Don't advise `noctuactl adopt`, which
          * would make Noctua accept these members as the valid replica set. All writes that the
@@ -64,42 +62,40 @@ static bool judge_fence(const struct state *state, const struct service *service
         /* A recovery has founded this group anew, but the target still has the fence of the group
          * from before the recovery. The new group's adoption of the service ended without replacing
          * that fence, for example because the adoption was cancelled. */
-        (void)TEXT_COPY(finding->words,
-                        "the fence is still the lost group's, so that group could make changes");
+        finding->facts.words =
+            marked_format("the fence is still the lost group's, so that group could make changes");
         finding->facts.remedy = TARGET_REMEDY_ADOPT;
         return false;
     }
     return true;
 }
 
-/* Writes to finding->words a text such as "records still point to us-east-1 (w.nocturnal.com A)".
- * If finding->words already describes a problem with the fence, that description is kept at the
- * end. `records` is a bitmask of the wrong records. The text names the first of them, unless all
- * records are wrong. */
+/* Writes to finding->facts.words a text such as "records still point to us-east-1 (w.nocturnal.com
+ * A)". If finding->facts.words already describes a problem with the fence, that description is kept
+ * at the end. `records` is a bitmask of the wrong records. The text names the first of them, unless
+ * all records are wrong. */
 static void describe_elsewhere(const struct zone_target *target, uint32_t records,
                                struct inspection *finding) {
     assert(records != 0);
-    char fence[REASON_SIZE];
+    struct marked_text fence = marked_cut(finding->facts.words, 90);
     int first = __builtin_ctz(records);
-    memcpy(fence, finding->words, sizeof fence);
     bool all = records == UINT32_MAX >> (32 - target->record_count);
     bool more = (records & (records - 1)) != 0;
-    (void)snprintf(finding->words, sizeof finding->words,
-                   "records still point to %s%s%.60s%s%s%s%s%.90s", finding->points_to,
-                   all ? "" : " (", all ? "" : target->records[first].name, all ? "" : " ",
-                   all ? "" : target->records[first].type,
-                   all    ? ""
-                   : more ? " and others)"
-                          : ")",
-                   fence[0] == '\0' ? "" : ", and ", fence);
+    finding->facts.words =
+        marked_format("records still point to %-s%-s%-.60s%-s%-s%-s%-s" MARKED, finding->points_to,
+                      all ? "" : " (", all ? "" : target->records[first].name, all ? "" : " ",
+                      all ? "" : target->records[first].type,
+                      all    ? ""
+                      : more ? " and others)"
+                             : ")",
+                      marked_is_empty(&fence) ? "" : ", and ", MARKED_ARGS(fence));
 }
 
 /* After a recovery, a repair could write addresses that the lost group had retired. */
 static void doubt_spec(struct inspection *finding) {
     finding->facts.remedy = TARGET_REMEDY_SPEC;
     finding->stray_to = 0;
-    (void)TEXT_COPY(
-        finding->words,
+    finding->facts.words = marked_format(
         "the records differ from the recovered spec, and may be newer than it. Find the "
         "newest spec");
 }
@@ -129,9 +125,9 @@ static void judge_records(const struct zone_view *view, uint32_t active,
     if (code != ERROR_OK || diff[0] != '\0') {
         finding->facts.result = TARGET_FOREIGN;
         finding->facts.remedy = code == ERROR_OK ? TARGET_REMEDY_REPAIR : TARGET_REMEDY_EDIT;
-        (void)snprintf(finding->words, sizeof finding->words, "%s%.220s",
-                       code == ERROR_OK ? "a repair would change: " : "",
-                       code == ERROR_OK ? diff : error.message);
+        finding->facts.words = code == ERROR_OK
+                                   ? marked_format("a repair would change: %.220s", diff)
+                                   : error_marked(&error);
         if (spec_may_be_older(view->state, view->service, view->zone)) {
             doubt_spec(finding);
         }
@@ -139,7 +135,7 @@ static void judge_records(const struct zone_view *view, uint32_t active,
     }
     if (!zone_can_move(view, &error)) {
         finding->facts.result = TARGET_IMMOVABLE;
-        (void)TEXT_COPY(finding->words, error.message);
+        finding->facts.words = error_marked(&error);
     }
 }
 
@@ -168,16 +164,16 @@ static void judge_latch(const struct state *state, uint32_t s, const struct driv
     char diff[REASON_SIZE - 64];
     if (!reading->fence_present) {
         finding->facts.result = TARGET_UNREADABLE;
-        (void)snprintf(finding->words, sizeof finding->words, "%s",
-                       reading->state.size_bytes == 0 ? "there is no object yet"
-                                                      : "its object isn't Noctua's");
+        finding->facts.words =
+            marked_format("%-s", reading->state.size_bytes == 0 ? "there is no object yet"
+                                                                : "its object isn't Noctua's");
         return;
     }
     latch_desired(&target->latch, &reading->state, &desired, diff, sizeof diff);
     if (diff[0] != '\0') {
         finding->facts.result = TARGET_FOREIGN;
         finding->facts.remedy = TARGET_REMEDY_REPAIR;
-        (void)snprintf(finding->words, sizeof finding->words, "a repair would change: %s", diff);
+        finding->facts.words = marked_format("a repair would change: %s", diff);
         return;
     }
     finding->facts.result = judge_fence(state, &state->services[s], false, reading, finding)
@@ -194,12 +190,11 @@ static void blame_neighbour(const struct state *state, uint32_t s,
     uint32_t keeper = mongo_fence_keeper(state, s, reading->fence_present ? reading->fence : "");
     if (keeper != NONE_INDEX) {
         finding->facts.remedy = TARGET_REMEDY_SPEC;
-        (void)snprintf(finding->words, sizeof finding->words, SET_IS_SHARED,
-                       state->services[keeper].name, state->services[s].name);
+        finding->facts.words =
+            marked_format(SET_IS_SHARED, state->services[keeper].name, state->services[s].name);
     } else if (!reading->fence_present && state->services[s].set_fence_restored) {
         finding->facts.remedy = TARGET_REMEDY_SPEC;
-        (void)TEXT_COPY(
-            finding->words,
+        finding->facts.words = marked_format(
             "the fence is gone again. If a person removed it, adopt the service again. If an "
             "operator or Ops Manager writes the set's config, write `steer: primary` in `mongo`");
     }
@@ -222,10 +217,10 @@ void target_judge_reading(const struct state *state, uint32_t s, uint32_t target
         blame_neighbour(state, s, reading, finding);
         return;
     }
-    if (reading->obstacle[0] != '\0') {
+    if (!marked_is_empty(&reading->obstacle)) {
         finding->facts.result = TARGET_FOREIGN;
         finding->facts.remedy = TARGET_REMEDY_EDIT;
-        (void)TEXT_COPY(finding->words, reading->obstacle);
+        finding->facts.words = reading->obstacle;
         return;
     }
     const struct zone_view view = {state, s, target_index, &target->zone, reading};
@@ -286,7 +281,7 @@ void target_judge_failure(const struct state *state, uint32_t s, uint32_t target
         *finding = *before;
         return;
     }
-    (void)snprintf(finding->words, sizeof finding->words, "%.250s", error->message);
+    finding->facts.words = error_marked(error);
     /* A missing zone means that somebody else has deleted it, so the result is TARGET_FOREIGN.
      * Other errors only mean that this node can't read the target. */
     finding->facts.result = is_missing ? TARGET_FOREIGN : TARGET_UNREADABLE;
@@ -298,9 +293,9 @@ void target_judge_failure(const struct state *state, uint32_t s, uint32_t target
         bool is_known = execution->from != execution->to && execution->from != NONE_INDEX;
         (void)TEXT_COPY(finding->points_to,
                         is_known ? state->spec.regions[execution->from].name : "another region");
-        (void)snprintf(finding->words, sizeof finding->words,
-                       "records may still point to %s (%.150s)", finding->points_to,
-                       error->message);
+        finding->facts.words =
+            marked_format("records may still point to %-s (" MARKED ")", finding->points_to,
+                          MARKED_ARGS(marked_cut(error_marked(error), 150)));
         finding->facts.result = is_missing ? TARGET_FOREIGN : TARGET_ELSEWHERE;
         finding->facts.remedy = is_missing ? TARGET_REMEDY_EDIT : TARGET_REMEDY_REPAIR;
     }

@@ -42,12 +42,12 @@ static void run_reading(const uint8_t *data, size_t size, enum capacity_aim aim,
         json_decref(both);
         return;
     }
-    assert(text_is_line(seen.words) && text_is_line(seen.copies.obstacle));
+    assert(text_is_line(seen.words.whole) && text_is_line(seen.copies.obstacle.whole));
     (void)kubernetes_objection(&reading, &want);
-    kubernetes_warn_of_shortfall(&reading, seen.warning, sizeof seen.warning);
+    seen.warning = kubernetes_warn_of_shortfall(&reading);
     kubernetes_check_quotas(json_array_get(both, 2), object, number, &seen);
     kubernetes_add_cautions(&reading, json_array_get(both, 1), number, &seen);
-    assert(text_is_line(seen.warning));
+    assert(text_is_line(seen.warning.whole));
     for (char *rest = seen.caution; rest != NULL;) {
         assert(text_is_line(strsep(&rest, "\n")));
     }

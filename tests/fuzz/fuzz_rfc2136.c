@@ -66,9 +66,9 @@ static bool answer(struct rfc2136_batch *batch, bool signs, const uint8_t *data,
 }
 
 static void check_reading(const struct driver_reading *reading, const ldns_rdf *zone) {
-    assert(text_is_line(reading->summary) && text_is_line(reading->obstacle));
-    assert((reading->obstacle[0] == '\0') == (reading->state.size_bytes > 0));
-    bool moves = reading->fence_present && reading->obstacle[0] == '\0';
+    assert(text_is_line(reading->summary) && text_is_line(reading->obstacle.whole));
+    assert((reading->obstacle.whole[0] == '\0') == (reading->state.size_bytes > 0));
+    bool moves = reading->fence_present && reading->obstacle.whole[0] == '\0';
     const struct driver_change change = {
         .fence_before = reading->fence_present ? reading->fence : NULL,
         .fence_after = "test/shop/1.1/1",

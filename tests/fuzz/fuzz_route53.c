@@ -110,7 +110,7 @@ static void check_survey(const struct route53_listing_part *page) {
     };
     static struct state state;
     static struct zone_target target;
-    static struct driver_reading reading = {.obstacle = "no state was read"};
+    static struct driver_reading reading = {.obstacle = MARKED_OF("no state was read")};
     struct spec_service *service = &state.spec.services[0];
     state.spec.region_count = 2;
     state.spec.service_count = service->zone_count = service->target_count = 1;

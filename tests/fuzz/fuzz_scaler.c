@@ -64,7 +64,7 @@ static void ask_balancers(const struct scaler_reading *reading, const uint8_t *d
     }
     buffer_finish(&request.body);
     balancers_judge(reading->balancers, false, &seen);
-    assert(seen.copies.ready <= reading->ready && text_is_line(seen.copies.obstacle));
+    assert(seen.copies.ready <= reading->ready && text_is_line(seen.copies.obstacle.whole));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
@@ -79,7 +79,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
         if (kind->hear(question, (const char *)data, length, &reading, &error) != ERROR_OK) {
             return 0;
         }
-        assert(text_is_line(reading.obstacle) && text_is_line(reading.blocked));
+        assert(text_is_line(reading.obstacle) && text_is_line(reading.blocked.whole));
         length += length < size;
         data += length;
         size -= length;

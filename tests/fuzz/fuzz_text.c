@@ -12,7 +12,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "codec/command_codec.h"
-#include "explain/own_words.h"
+#include "explain/shown_text.h"
 #include "config/secret.h"
 #include "fuzz.h"
 #include "net/tls.h"
@@ -186,14 +186,16 @@ static void run_encoded(const char *text) {
     buffer_finish(&encoded);
 }
 
+/* The first half of the text stands for our own words. */
 static void run_own_words(const char *text) {
-    static struct state state;
-    char shown[REASON_SIZE];
-    state.spec.region_count = 1;
-    (void)TEXT_COPY(state.spec.regions[0].name, "east");
-    (void)own_words(&state, NONE_INDEX, text, "C", shown);
-    assert(text_is_line(shown) && (shown[0] == '\0') == (text[0] == '\0'));
-    assert(text_equal(shown, text) || text_ends_with(shown, "[see C]"));
+    char shown[MARKED_TEXT_SIZE];
+    struct marked_text marked =
+        marked_line(marked_format("%-.*s%s", (int)strlen(text) / 2, text, text + strlen(text) / 2));
+    assert(marked.own_length <= strlen(marked.whole) && marked.own_length <= strlen(text) / 2);
+    (void)shown_on_port(marked, "C", shown);
+    assert(text_is_line(shown) && (shown[0] == '\0') == marked_is_empty(&marked));
+    assert(text_equal(shown, marked.whole) || text_ends_with(shown, "[see C]"));
+    assert(strlen(shown) <= marked.own_length + strlen(" [see C]"));
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {

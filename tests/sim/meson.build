@@ -36,6 +36,7 @@ sim_sources = files(
   'judge/overrides.c',
   'judge/pace.c',
   'judge/pages.c',
+  'judge/port.c',
   'judge/recovery.c',
   'judge/repairs.c',
   'judge/runs.c',

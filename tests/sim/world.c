@@ -329,6 +329,7 @@ static void on_look(void *context) {
     if (sim->set != NULL) {
         set_look(sim->set);
     }
+    judge_port(sim, LOOK_EVERY_US);
     if (sim->options.traces_screens || sim->options.judges_agreement) {
         screens_look(sim);
     }

@@ -479,6 +479,9 @@ void pollers_begin(struct sim *sim);
 void people_ask(struct sim_node *node, enum people_wish wish, bool tidies, struct command *command,
                 struct spec *spec);
 
+/* judge/port.c: at each look, which comes every look_us */
+void judge_port(struct sim *sim, uint64_t look_us);
+
 /* judge/words.c: inside a node that has just paged about the service */
 void judge_reasons(struct sim_node *node, const char *service);
 

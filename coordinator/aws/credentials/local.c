@@ -42,7 +42,7 @@ static void fetch_end(struct fetch *fetch, const struct credential_result *resul
 }
 
 static void fetch_fail(struct fetch *fetch, struct error *error) {
-    error_add_prefix(error, "%s", fetch->who);
+    error_add_prefix(error, "%-s", fetch->who);
     fetch_end(fetch, &(struct credential_result){.error = error});
 }
 

@@ -40,7 +40,7 @@ static void on_handle_closed(uv_handle_t *handle) {
     }
     if (p->error.code == ERROR_OK && (p->status != 0 || p->signal != 0)) {
         p->complaint[strcspn(p->complaint, "\r\n")] = '\0';
-        error_fill(&p->error, ERROR_UNAVAILABLE, "it ended with %s %d%s%s",
+        error_fill(&p->error, ERROR_UNAVAILABLE, "it ended with %-s %d%-s%s",
                    p->signal != 0 ? "signal" : "status", p->signal != 0 ? p->signal : p->status,
                    p->complaint[0] != '\0' ? ": " : "", text_make_line(p->complaint));
     }
@@ -82,7 +82,7 @@ static void end_early(struct credential_program *p, enum error_code code, const 
     if (uv_is_closing((uv_handle_t *)&p->timer) || p->error.code != ERROR_OK) {
         return; /* the program has ended, or is being killed */
     }
-    error_fill(&p->error, code, "%s", why);
+    error_fill(&p->error, code, "%-s", why);
     (void)kill(-p->process.pid, SIGKILL); /* kills its whole process group */
     close_handle(&p->output);
     close_handle(&p->errors);
@@ -203,7 +203,7 @@ struct credential_program *credential_program_start(uv_loop_t *loop, char **word
         error_fill(&p->error, ERROR_INVALID,
                    "it is no command that can be split into words: check its quotes");
     } else if (failure != 0) {
-        error_fill(&p->error, ERROR_UNAVAILABLE, "it can't be started: %s", uv_strerror(failure));
+        error_fill(&p->error, ERROR_UNAVAILABLE, "it can't be started: %-s", uv_strerror(failure));
     }
     if (p->error.code == ERROR_OK) {
         uv_timer_start(&p->timer, on_timer, timeout_ms, 0);

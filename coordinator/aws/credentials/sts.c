@@ -126,8 +126,8 @@ static void on_response(void *context, const struct http_response *response) {
     if (error.code == ERROR_OK && response->status != 200) {
         aws_error_read(response->status, response->body, response->body_size_bytes, &refused);
         result.keys_refused = refused.class == AWS_ERROR_CREDENTIALS;
-        error_fill(&error, aws_error_code(refused.class), "%s%s%.200s", refused.code,
-                   refused.code[0] == '\0' ? "" : ": ", refused.message);
+        struct marked_text words = aws_error_words(&refused);
+        error_fill(&error, aws_error_code(refused.class), MARKED, MARKED_ARGS(words));
     }
     if (error.code == ERROR_OK) {
         error.code =

@@ -93,6 +93,18 @@ struct bind_table {
 #define ROW_NAME(type, field) {BIND_AT(type, field, BIND_NAME)}
 #define ROW_NAME_OR_NONE(type, field) {BIND_AT(type, field, BIND_NAME), .or_none = true}
 #define ROW_TEXT(type, field) {BIND_AT(type, field, BIND_TEXT)}
+/* A struct marked_text is two fields. */
+#define ROW_MARKED_TEXT(type, field)                                                               \
+    {.name = #field,                                                                               \
+     .kind = BIND_TEXT,                                                                            \
+     .core = offsetof(type, field.whole),                                                          \
+     .size = MARKED_TEXT_SIZE}
+#define ROW_OWN_LENGTH(type, field)                                                                \
+    {.name = #field "_own_length",                                                                 \
+     .kind = BIND_NUMBER,                                                                          \
+     .core = offsetof(type, field.own_length),                                                     \
+     .size = sizeof BIND_MEMBER(type, field).own_length,                                           \
+     .high = MARKED_TEXT_SIZE - 1}
 #define ROW_OPAQUE(type, field) {BIND_AT(type, field, BIND_OPAQUE)}
 #define ROW_BYTES(type, field, size_field, is_utf8)                                                \
     {BIND_AT(type, field, BIND_BYTES), .count = offsetof(type, size_field), .utf8 = (is_utf8)}

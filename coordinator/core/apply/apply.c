@@ -33,6 +33,16 @@ struct event *event_add_service(struct apply *a, enum event_kind kind, uint32_t 
     return event;
 }
 
+void event_set_detail(struct event *event, struct marked_text detail) {
+    static_assert(sizeof event->detail == sizeof detail.whole);
+    memcpy(event->detail, detail.whole, sizeof event->detail);
+    event->detail_own_length = detail.own_length;
+}
+
+struct marked_text own_words(const struct apply *a, const char *words) {
+    return state_fit_detail(a->state, marked_from(words, strlen(words)));
+}
+
 void history_add_step_name(struct move *move, const char *name) {
     size_t used = strnlen(move->plan, sizeof move->plan);
     size_t length = strlen(name);

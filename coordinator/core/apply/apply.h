@@ -291,6 +291,10 @@ bool spec_schedules_are_alike(const struct spec_schedule *a, const struct spec_s
 struct event *event_add(struct apply *a, enum event_kind kind);
 /* Like event_add, and also fills in the service's name and epoch. */
 struct event *event_add_service(struct apply *a, enum event_kind kind, uint32_t service);
+void event_set_detail(struct event *event, struct marked_text detail);
+
+/* Makes a step's detail of words that apply has chosen, or that a person has typed. */
+struct marked_text own_words(const struct apply *a, const char *words);
 /* Appends a row to the history of moves, made from the service's execution. */
 void history_add_move(struct apply *a, uint32_t service);
 /* Appends a step's name to move->plan, the list of steps in a row of the history of moves. A name

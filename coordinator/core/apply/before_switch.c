@@ -321,11 +321,11 @@ void before_switch_note_run(struct apply *a, const struct run *run) {
         return;
     }
     step_end(a, step, step_transition_find(step, is_done ? ON_DONE : ON_UNKNOWN)->to);
-    (void)TEXT_COPY(step->detail, is_done ? WORDS_RUN_DONE : WORDS_RUN_NOT_DONE);
+    step->detail = own_words(a, is_done ? WORDS_RUN_DONE : WORDS_RUN_NOT_DONE);
     struct event *event =
         event_add_service(a, is_done ? EVENT_STEP_DONE : EVENT_STEP_UNKNOWN, service);
     (void)TEXT_COPY(event->subject, step->name);
-    (void)TEXT_COPY(event->detail, step->detail);
+    event_set_detail(event, step->detail);
     event->value = step->attempts;
     execution_settle(a, service);
 }

@@ -151,7 +151,7 @@ static void end_steps(struct apply *a, struct execution *execution, bool of_capa
         bool counts = !of_capacity_only || step_kinds[step->kind].stage == STAGE_CAPACITY;
         if (counts && !step_is_ended(step->phase)) {
             step_end(a, step, step->attempts > 0 ? STEP_UNKNOWN : STEP_REFUSED);
-            (void)text_copy(step->detail, sizeof step->detail, why);
+            step->detail = own_words(a, why);
         }
     }
 }
@@ -234,7 +234,7 @@ void execution_settle(struct apply *a, uint32_t service) {
         if (row != NULL && unsent) {
             step_end(a, step, row->to);
             const char *cancelled = step->attempts > 0 ? WORDS_CANCELLED_SENT : WORDS_CANCELLED;
-            (void)TEXT_COPY(step->detail, cancelling ? cancelled : WORDS_NEEDS);
+            step->detail = own_words(a, cancelling ? cancelled : WORDS_NEEDS);
         }
     }
     before_switch_note_step(a, service);

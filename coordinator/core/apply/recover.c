@@ -63,7 +63,7 @@ static void end_execution(struct apply *a, uint32_t service, const char *why) {
         bool is_owed =
             was_sent && step_is(step->kind, CLASS_FENCED) && debt_add(a, service, i) == CORE_OK;
         step_end(a, step, is_owed ? STEP_RELEASED : was_sent ? STEP_UNKNOWN : STEP_REFUSED);
-        (void)TEXT_COPY(step->detail, why);
+        step->detail = own_words(a, why);
     }
     execution_give_way(a, service, ENDING_NONE);
 }

@@ -38,7 +38,7 @@ static void record_run_result(struct apply *a, const struct run *run) {
         record->good++;
         record->good_wall_ms = a->command->wall_ms;
     } else if (run_has_missed_its_try(run)) {
-        slots_note_missed(a, service, runbook, 1, record->slot_ms, run->steps[0].detail);
+        slots_note_missed(a, service, runbook, 1, record->slot_ms, run->steps[0].detail.whole);
     } else if (!run_tries(run) || !run_gave_way(run)) {
         record->bad++;
     }
@@ -59,7 +59,7 @@ static void end_run_with_detail(struct apply *a, struct run *run, enum run_phase
         text_equal(run->runbook, a->state->spec.services[service].before_switch)) {
         unsuspect(a, service, WORDS_RESTARTED);
     }
-    (void)TEXT_COPY(add_run_event(a, EVENT_RUN_ENDED, run)->detail, words);
+    event_set_detail(add_run_event(a, EVENT_RUN_ENDED, run), own_words(a, words));
     before_switch_note_run(a, run);
 }
 
@@ -70,17 +70,17 @@ static void end_run(struct apply *a, struct run *run, enum run_phase phase) {
 /* Ends a step. If the step already has a `detail` text, that text is kept, so the reason for a
  * failure is still shown after a person skips the step. */
 static void end_step(struct apply *a, struct run_step *step, enum run_step_phase phase,
-                     const char *detail) {
+                     struct marked_text detail) {
     step->phase = phase;
     step->ended_wall_ms = a->command->wall_ms;
-    if (step->detail[0] == '\0') {
-        (void)text_copy(step->detail, sizeof step->detail, detail);
+    if (marked_is_empty(&step->detail)) {
+        step->detail = detail;
     }
 }
 
-static void ask_person(struct apply *a, struct run *run, const char *detail) {
+static void ask_person(struct apply *a, struct run *run, struct marked_text detail) {
     run->asked_wall_ms = a->command->wall_ms;
-    (void)text_copy(add_run_event(a, EVENT_RUN_ASKS, run)->detail, REASON_SIZE, detail);
+    event_set_detail(add_run_event(a, EVENT_RUN_ASKS, run), detail);
 }
 
 /* Goes on to the next step, or ends the run after its last step. */
@@ -101,11 +101,11 @@ void run_cut_short(struct apply *a, struct run *run, const char *why, enum run_p
     /* If the step's program is running, the step ends as UNKNOWN, because the program's node may be
      * cut off and still be running it. */
     if (run->phase == RUN_OPEN) {
-        end_step(a, step, runs ? RUN_STEP_UNKNOWN : RUN_STEP_FAILED, why);
+        end_step(a, step, runs ? RUN_STEP_UNKNOWN : RUN_STEP_FAILED, own_words(a, why));
     }
     if (phase == RUN_ASKS) {
         run->phase = RUN_ASKS;
-        ask_person(a, run, why);
+        ask_person(a, run, own_words(a, why));
     } else {
         end_run(a, run, phase);
     }
@@ -138,7 +138,7 @@ static enum run_failure after_failure(const struct run *run, enum run_step_phase
 }
 
 static void fail_step(struct apply *a, struct run *run, enum run_step_phase phase,
-                      const char *detail) {
+                      struct marked_text detail) {
     struct run_step *step = &run->steps[run->step];
     end_step(a, step, phase, detail);
     switch (after_failure(run, phase)) {
@@ -325,7 +325,7 @@ static enum core_error approve_step(struct apply *a, struct run *run, struct run
     if (step->what.kind != RUN_APPROVE || step->phase != RUN_STEP_STARTED) {
         return CORE_PHASE;
     }
-    end_step(a, step, RUN_STEP_DONE, a->command->origin.actor);
+    end_step(a, step, RUN_STEP_DONE, own_words(a, a->command->origin.actor));
     advance_run(a, run);
     return CORE_OK;
 }
@@ -387,13 +387,14 @@ enum core_error apply_run_choice(struct apply *a) {
         retry_step(a, run, step);
         return CORE_OK;
     case CHOICE_SKIP:
-        end_step(a, step, RUN_STEP_SKIPPED,
-                 run->phase == RUN_ASKS ? a->command->origin.actor : WORDS_DECLARED_DEAD);
+        end_step(
+            a, step, RUN_STEP_SKIPPED,
+            own_words(a, run->phase == RUN_ASKS ? a->command->origin.actor : WORDS_DECLARED_DEAD));
         advance_run(a, run);
         return CORE_OK;
     case CHOICE_ABORT:
         if (step->phase == RUN_STEP_STARTED) {
-            end_step(a, step, RUN_STEP_FAILED, WORDS_ABORTED);
+            end_step(a, step, RUN_STEP_FAILED, own_words(a, WORDS_ABORTED));
         }
         end_run(a, run, RUN_ABORTED);
         return CORE_OK;
@@ -458,11 +459,7 @@ static enum core_error note_program_began(const struct apply *a, struct run_step
 static void ask_question(struct apply *a, struct run *run) {
     char question[RUN_TEXT_SIZE];
     (void)run_step_text(run, run->step, question);
-    if (strlen(question) >= REASON_SIZE) {
-        question[REASON_SIZE - 1] = '\0';
-        (void)text_clean(question);
-    }
-    ask_person(a, run, question);
+    ask_person(a, run, own_words(a, question));
 }
 
 static enum core_error start_step(struct apply *a, struct run *run, struct run_step *step) {
@@ -564,7 +561,7 @@ enum core_error apply_run_step(struct apply *a) {
         if (!run_waits_for_person(run)) {
             return CORE_PHASE;
         }
-        end_step(a, step, RUN_STEP_LAPSED, WORDS_NOT_ANSWERED);
+        end_step(a, step, RUN_STEP_LAPSED, own_words(a, WORDS_NOT_ANSWERED));
         end_run(a, run, RUN_STOPPED);
         return CORE_OK;
     default:
@@ -603,14 +600,15 @@ void runs_note_end(struct apply *a, uint32_t service) {
             continue;
         }
         if (result == RESULT_DONE || result == RESULT_RELEASED) {
-            end_step(a, &run->steps[run->step], RUN_STEP_DONE, execution_result_text(result));
+            end_step(a, &run->steps[run->step], RUN_STEP_DONE,
+                     own_words(a, execution_result_text(result)));
             advance_run(a, run);
         } else if (run_tries(run)) {
-            const char *why = execution_find_step(execution, STEP_CAPACITY)->detail;
+            struct marked_text why = execution_find_step(execution, STEP_CAPACITY)->detail;
             fail_step(a, run, RUN_STEP_FAILED,
-                      result == RESULT_STOPPED ? why : WORDS_TRY_INTERRUPTED);
+                      result == RESULT_STOPPED ? why : own_words(a, WORDS_TRY_INTERRUPTED));
         } else {
-            fail_step(a, run, RUN_STEP_FAILED, execution_result_text(result));
+            fail_step(a, run, RUN_STEP_FAILED, own_words(a, execution_result_text(result)));
         }
     }
 }
@@ -649,27 +647,16 @@ void runs_note_spec(struct apply *a, const struct spec *spec) {
     for (uint32_t i = 0; i < a->state->run_count; i++) {
         struct run *run = &a->state->runs[i];
         if (run_is_open(run) && !keeps_targets(&a->state->spec, spec, run)) {
-            end_step(a, &run->steps[run->step], RUN_STEP_FAILED, WORDS_SPEC);
+            end_step(a, &run->steps[run->step], RUN_STEP_FAILED, own_words(a, WORDS_SPEC));
             end_run(a, run, RUN_STOPPED);
         }
     }
 }
 
-/* A step's `detail` text has two parts: Noctua's words about how the program ended, and the
- * program's output. This separator stands between them. It must never change, because states that
- * are already stored contain it. */
-#define DETAIL_SEPARATOR ": "
-
-void run_detail_write(char detail[REASON_SIZE], const char *own_words, const char *output) {
-    detail[0] = '\0';
-    (void)text_append(detail, REASON_SIZE, "%.120s%s%s", own_words,
-                      output[0] == '\0' ? "" : DETAIL_SEPARATOR, output);
-}
-
 bool run_gave_way(const struct run *run) {
     bool gave = run_has_missed_its_try(run);
     for (uint32_t i = 0; i < run->step_count; i++) {
-        const char *why = run->steps[i].detail;
+        const char *why = run->steps[i].detail.whole;
         gave = gave || text_equal(why, WORDS_SPEC) || text_equal(why, WORDS_LEFT_ALONE) ||
                text_equal(why, WORDS_MOVE_RUNS_IT) || text_equal(why, WORDS_RECOVERED) ||
                text_equal(why, WORDS_TRY_INTERRUPTED) ||

@@ -122,7 +122,7 @@ static void note_step_start(struct apply *a, struct service *service, struct ste
 static struct event *step_event(struct apply *a, enum event_kind kind, const struct step *step) {
     struct event *event = event_add_service(a, kind, a->command->step.service);
     memcpy(event->subject, step->name, sizeof event->subject);
-    memcpy(event->detail, a->command->step.detail, sizeof event->detail);
+    event_set_detail(event, a->command->step.detail);
     event->value = step->attempts;
     return event;
 }
@@ -247,7 +247,7 @@ static enum core_error apply_intent(struct apply *a, struct service *service, st
         left_out_remember(service, c);
         service->forced_version = c->forced_version;
     }
-    memcpy(step->detail, c->detail, sizeof step->detail);
+    step->detail = c->detail;
     step_event(a, EVENT_INTENT, step);
     if (step->kind == STEP_BEFORE_SWITCH) {
         before_switch_begin(a, c->service, step);
@@ -289,7 +289,7 @@ static enum core_error apply_accepted(struct apply *a, struct step *step) {
     }
     step->phase = row->to;
     memcpy(step->change_id, c->change_id, sizeof step->change_id);
-    memcpy(step->detail, c->detail, sizeof step->detail);
+    step->detail = c->detail;
     step_event(a, EVENT_ACCEPTED, step);
     if (step->kind == STEP_DNS) {
         struct service *service = &a->state->services[c->service];
@@ -316,7 +316,7 @@ static enum core_error apply_closing(struct apply *a, struct service *service, s
         step->started_wall_ms = a->command->wall_ms;
     }
     step->phase = row->to;
-    memcpy(step->detail, c->detail, sizeof step->detail);
+    step->detail = c->detail;
     step_event(a, EVENT_CLOSING, step);
     return CORE_OK;
 }
@@ -444,7 +444,7 @@ static enum core_error apply_outcome(struct apply *a, struct service *service, s
     }
     step_end(a, step, row->to);
     step->cause = c->cause;
-    memcpy(step->detail, c->detail, sizeof step->detail);
+    step->detail = c->detail;
     step_event(a,
                c->outcome == STEP_DONE      ? EVENT_STEP_DONE
                : c->outcome == STEP_REFUSED ? EVENT_STEP_REFUSED

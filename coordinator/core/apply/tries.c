@@ -59,7 +59,7 @@ static void record_try(struct apply *a, uint32_t service) {
     record->took_ms =
         larger(execution->end_wall_ms, execution->start_wall_ms) - execution->start_wall_ms;
     record->start_ms = have_started && !record->has_failed ? record->took_ms : 0;
-    (void)TEXT_COPY(record->detail, execution_find_step(execution, STEP_CAPACITY)->detail);
+    record->detail = execution_find_step(execution, STEP_CAPACITY)->detail;
 }
 
 /* Whether the move has seen all the copies that it asked for, which proves as much as a try. */

@@ -93,7 +93,7 @@ static void find_suspensions(const struct xml_document *xml, const struct xml_no
     for (; item != NULL; item = xml_next(xml, item)) {
         const char *name = xml_child_text_or_empty(xml, item, "ProcessName");
         if (text_equal(name, "Launch")) {
-            (void)TEXT_COPY(reading->blocked, "the group's process Launch is suspended: resume it");
+            reading->blocked = marked_format("the group's process Launch is suspended: resume it");
         } else if (text_equal(name, "AddToLoadBalancer")) {
             reading->caution = "the group's process AddToLoadBalancer is suspended, so new "
                                "instances would get no traffic: resume it";

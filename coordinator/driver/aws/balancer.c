@@ -70,8 +70,7 @@ static const struct dialect *next_dialect(const struct balancers *balancers) {
 /* --- collecting the balancers, and writing the requests --- */
 
 static void note_too_many(struct balancers *balancers, int most, const char *what) {
-    (void)snprintf(balancers->trouble, sizeof balancers->trouble,
-                   "it has more than %d %s: take `ready_by` out", most, what);
+    balancers->trouble = marked_format("it has more than %d %-s: take `ready_by` out", most, what);
 }
 
 void balancers_add(struct balancers *balancers, const char *name, bool is_alternate) {
@@ -101,7 +100,7 @@ void balancers_add_instance(struct balancers *balancers, const char *id, uint32_
 }
 
 bool balancers_ask(const struct balancers *balancers, struct scaler_request *request) {
-    if (balancers->answer_count == balancers->count || balancers->trouble[0] != '\0') {
+    if (balancers->answer_count == balancers->count || !marked_is_empty(&balancers->trouble)) {
         return false;
     }
     const struct dialect *dialect = next_dialect(balancers);
@@ -212,16 +211,15 @@ void balancers_fail(struct balancers *balancers, const struct error *error) {
         return;
     }
     const char *action = next_dialect(balancers)->action;
-    char words[sizeof balancers->trouble];
+    struct marked_text why = marked_line(error_marked(error));
     if (error->code == ERROR_DENIED) {
-        (void)snprintf(words, sizeof words,
-                       "its load balancer can't be asked: allow elasticloadbalancing:%s (%.140s)",
-                       action, error->message);
+        balancers->trouble = marked_format(
+            "its load balancer can't be asked: allow elasticloadbalancing:%-s (" MARKED ")", action,
+            MARKED_ARGS(marked_cut(why, 140)));
     } else {
-        (void)snprintf(words, sizeof words, "its load balancer can't be asked: %.200s",
-                       error->message);
+        balancers->trouble =
+            marked_format("its load balancer can't be asked: " MARKED, MARKED_ARGS(why));
     }
-    driver_copy_words(balancers->trouble, sizeof balancers->trouble, words);
 }
 
 /* --- counting --- */
@@ -281,10 +279,11 @@ void balancers_judge(const struct balancers *balancers, bool rehearses,
                      struct capacity_seen *seen) {
     struct driver_copies *copies = &seen->copies;
     uint32_t running = copies->ready;
-    const char *trouble = balancers->count == 0
-                              ? "it has no load balancer: attach one, or take `ready_by` out"
-                              : balancers->trouble;
-    bool has_count = trouble[0] == '\0';
+    struct marked_text trouble =
+        balancers->count == 0
+            ? marked_format("it has no load balancer: attach one, or take `ready_by` out")
+            : balancers->trouble;
+    bool has_count = marked_is_empty(&trouble);
     copies->lacks_ready = !has_count && running > 0;
     copies->ready = !has_count ? 0 : count_healthy(balancers, running);
     assert(copies->ready <= running);
@@ -298,15 +297,15 @@ void balancers_judge(const struct balancers *balancers, bool rehearses,
     }
     if (!has_count && rehearses) {
         driver_caution(seen, "no copy would count as ready, so a switchover would stop: %s",
-                       trouble);
-    } else if (copies->obstacle[0] != '\0') {
+                       trouble.whole);
+    } else if (!marked_is_empty(&copies->obstacle)) {
         return; /* keep the more important message, which says why tasks or instances don't start */
     } else if (!has_count) {
-        (void)TEXT_COPY(copies->obstacle, trouble);
+        copies->obstacle = trouble;
     } else if (copies->ready < lesser(running, copies->asked)) {
-        (void)snprintf(
-            copies->obstacle, sizeof copies->obstacle,
-            "the load balancer calls %" PRIu32 " of %" PRIu32 " running copies healthy%s%s",
-            copies->ready, running, balancers->reason[0] == '\0' ? "" : ": ", balancers->reason);
+        copies->obstacle = marked_format(
+            "the load balancer calls %" PRIu32 " of %" PRIu32 " running copies healthy%-s" MARKED,
+            copies->ready, running, balancers->reason[0] == '\0' ? "" : ": ",
+            MARKED_ARGS(marked_code(balancers->reason)));
     }
 }

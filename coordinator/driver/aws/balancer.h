@@ -38,8 +38,8 @@ struct balanced_instance {
 struct balancers {
     uint32_t count, answer_count, instance_count;
     struct balancer all[BALANCER_MAX];
-    char reason[128];  /* AWS's reason why a target isn't healthy, or "" */
-    char trouble[256]; /* why the healthy tasks or instances can't be counted, or "" */
+    char reason[128];           /* AWS's reason why a target isn't healthy, or "" */
+    struct marked_text trouble; /* why the healthy tasks or instances can't be counted, or "" */
     /* The driver sets `wants_paths` for a rehearsal. A target group's health report is then
      * followed by a request for the path of its health check, unless the report shows that the
      * check passes. `awaits_path` is true between the two answers. */

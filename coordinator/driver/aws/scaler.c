@@ -111,14 +111,13 @@ static bool names_quota(const char *words) {
 static void find_obstacle(const struct operation *op, struct driver_copies *copies) {
     const struct scaler_reading *reading = &op->reading;
     uint64_t found_ms = reading->obstacle_since_ms == 0 ? op->now_ms : reading->obstacle_since_ms;
-    if (reading->blocked[0] != '\0' && reading->ready < reading->desired) {
-        (void)TEXT_COPY(copies->obstacle, reading->blocked);
+    if (!marked_is_empty(&reading->blocked) && reading->ready < reading->desired) {
+        copies->obstacle = reading->blocked;
         copies->is_stuck = !reading->is_starting;
     } else if (reading->obstacle[0] != '\0' && found_ms + OBSTACLE_MAX_AGE_MS > op->now_ms) {
         bool is_quota = names_quota(reading->obstacle);
-        (void)snprintf(copies->obstacle, sizeof copies->obstacle, "%s: %.230s",
-                       is_quota ? "AWS reports a quota" : "AWS reports", reading->obstacle);
-        (void)text_clean(copies->obstacle);
+        copies->obstacle = marked_format(
+            "%-s: %.230s", is_quota ? "AWS reports a quota" : "AWS reports", reading->obstacle);
         copies->is_stuck = !reading->is_starting && is_quota && found_ms + STUCK_MS > op->now_ms;
     }
 }
@@ -127,7 +126,7 @@ static void find_obstacle(const struct operation *op, struct driver_copies *copi
  * scaling up would work. AWS has no dry run for scaling, so the warnings come only from what the
  * operation has read. */
 static void add_rehearsal_warnings(const struct operation *op, struct capacity_seen *seen) {
-    (void)TEXT_COPY(seen->warning, op->reading.blocked);
+    seen->warning = op->reading.blocked;
     seen->copies.are_workers = op->reading.are_workers;
     if (op->reading.caution != NULL) {
         driver_caution(seen, "%s", op->reading.caution);
@@ -291,7 +290,7 @@ static void end_act(struct operation *op, const struct driver_sent *sent) {
 
 static void end_accepted(struct operation *op, const char *words) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_ACCEPTED};
-    (void)TEXT_COPY(sent.message, words);
+    sent.message = marked_format("%-s", words);
     end_act(op, &sent);
 }
 
@@ -315,14 +314,14 @@ static struct driver_sent classify_failure(const struct operation *op,
 
 static void end_failed(struct operation *op, const struct aws_reply *reply, struct error *error) {
     if (op->location.name[0] != '\0') {
-        error_add_prefix(error, "%.64s in %s", op->location.name, op->location.region);
+        error_add_prefix(error, "%-.64s in %-s", op->location.name, op->location.region);
     }
     if (op->on_look != NULL) {
         end_look(op, error, NULL);
         return;
     }
     struct driver_sent sent = classify_failure(op, reply);
-    (void)TEXT_COPY(sent.message, error->message);
+    sent.message = error_marked(error);
     end_act(op, &sent);
 }
 
@@ -402,7 +401,7 @@ static enum error_code write_request(void *context, struct aws_call_request *req
         return error->code;
     }
     if (op->withdrawn != NULL) {
-        return error_set(error, ERROR_CANCELLED, "withdrawn, because %s", op->withdrawn);
+        return error_set(error, ERROR_CANCELLED, "withdrawn, because %-s", op->withdrawn);
     }
     if (next->body.failed) {
         return error_set(error, ERROR_LIMIT, "too long a request");

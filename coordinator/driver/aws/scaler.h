@@ -48,7 +48,7 @@ struct scaler_reading {
     bool is_starting; /* some copies are starting */
     /* A problem that keeps all new copies from starting, such as a failed ECS deployment, in words
      * for people. It is "" if there is no such problem. */
-    char blocked[256];
+    struct marked_text blocked;
     /* AWS's message about why the last copy didn't start, or about why a restart is waiting. "" if
      * there is none. */
     char obstacle[256];

@@ -87,10 +87,9 @@ static void find_obstacle(const json_t *service, struct scaler_reading *reading)
 /* Records that a failed deployment blocks the service. If ECS doesn't roll a failed deployment
  * back, the deployment keeps the status PRIMARY and starts no more tasks. */
 static void note_failed_deployment(const json_t *deployment, struct scaler_reading *reading) {
-    char words[sizeof reading->blocked];
-    (void)snprintf(words, sizeof words, "the deployment has failed and starts no tasks. %.200s",
-                   json_member_text(deployment, "rolloutStateReason"));
-    driver_copy_words(reading->blocked, sizeof reading->blocked, words);
+    reading->blocked =
+        marked_line(marked_format("the deployment has failed and starts no tasks. %.200s",
+                                  json_member_text(deployment, "rolloutStateReason")));
 }
 
 /* Finds the service's latest restart, and whether it has finished or failed. Every ECS deployment

@@ -227,7 +227,7 @@ static void kubeconfig_login(const struct kubernetes_access *access,
     if (code == ERROR_OK) {
         code = read_files(login, &error);
         if (code != ERROR_OK) {
-            error_add_prefix(&error, "kubeconfig %s", reference.name);
+            error_add_prefix(&error, "kubeconfig %-s", reference.name);
         }
     }
     /* As in kubectl, credentials in the kubeconfig take precedence over its `exec` program. */

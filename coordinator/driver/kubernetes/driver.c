@@ -123,11 +123,9 @@ static void end_act(struct operation *op, const struct driver_sent *sent) {
  * valid. The failure is reported as a warning. There is no warning if the patch merely collided
  * with somebody else's change, because a real patch might well succeed. */
 static void end_rehearsal(struct operation *op, const struct kubernetes_refusal *refusal) {
-    char *warning = op->seen.warning;
     if (refusal->error.code != ERROR_CONFLICT) {
-        (void)snprintf(warning, sizeof op->seen.warning, "a dry run of the raise failed: %.220s",
-                       refusal->error.message);
-        (void)text_clean(warning);
+        op->seen.warning =
+            marked_format("a dry run of the raise failed: " MARKED, ERROR_ARGS(&refusal->error));
         op->seen.lacks_rights = refusal->error.code == ERROR_DENIED;
     }
     end_look(op, NULL);
@@ -169,7 +167,7 @@ static void end_refused(struct operation *op, const struct kubernetes_refusal *r
     } else if (op->has_changed && sent.reply == DRIVER_REPLY_NOT_SENT) {
         sent.reply = DRIVER_REPLY_UNKNOWN;
     }
-    (void)TEXT_COPY(sent.message, refusal->error.message);
+    sent.message = error_marked(&refusal->error);
     end_act(op, &sent);
 }
 
@@ -314,7 +312,7 @@ static void change_next(struct operation *op) {
         end_look(op, NULL);
         return;
     }
-    (void)TEXT_COPY(sent.message, op->has_changed ? "written" : "it is so already");
+    sent.message = marked_format("%-s", op->has_changed ? "written" : "it is so already");
     end_act(op, &sent);
 }
 
@@ -327,7 +325,7 @@ static void conclude_reading(struct operation *op) {
     if (kubernetes_interpret_reading(&reading, &op->want, &op->seen, &error) != ERROR_OK) {
         end_failed(op, &error);
     } else if (op->rehearses) {
-        kubernetes_warn_of_shortfall(&reading, op->seen.warning, sizeof op->seen.warning);
+        op->seen.warning = kubernetes_warn_of_shortfall(&reading);
         driver_check_ceiling(&op->seen, op->want.number);
         kubernetes_add_cautions(&reading, op->scalers, op->want.number, &op->seen);
         change_next(op);
@@ -335,7 +333,7 @@ static void conclude_reading(struct operation *op) {
         end_look(op, NULL);
     } else if (objection.words != NULL) {
         struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .for_good = objection.for_good};
-        (void)TEXT_COPY(sent.message, objection.words);
+        sent.message = marked_format("%-s", objection.words);
         end_act(op, &sent);
     } else {
         change_next(op);

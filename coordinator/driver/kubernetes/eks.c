@@ -223,7 +223,7 @@ static void on_describe_cluster_reply(void *context, const struct aws_reply *rep
         store_cluster(entry, &cluster);
     }
     if (error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
-        error_add_prefix(&error, "EKS in %s", entry->name.region);
+        error_add_prefix(&error, "EKS in %-s", entry->name.region);
     }
     finish_describe_cluster(entry, error.code == ERROR_OK ? NULL : &error);
 }

@@ -167,7 +167,7 @@ static void on_plugin_exit(void *context, const struct error *failure, const cha
         (void)parse_plugin_output(plugin, printed, printed_bytes, &error);
     }
     if (error.code != ERROR_OK && error.code != ERROR_CANCELLED) {
-        error_add_prefix(&error, "the kubeconfig's `exec`, %s", plugin->name);
+        error_add_prefix(&error, "the kubeconfig's `exec`, %-s", plugin->name);
     }
     serve_waiters(plugin, error.code == ERROR_OK ? NULL : &error);
     owner->running_count--;

@@ -38,7 +38,7 @@ static void explain_forbidden(const struct kubernetes_location *location, const 
         return;
     }
     error_fill(&ret->error, ERROR_DENIED,
-               "add {apiGroups: [%s], resources: [%s], verbs: [%s, patch]} to Noctua's Role "
+               "add {apiGroups: [%-s], resources: [%-s], verbs: [%-s, patch]} to Noctua's Role "
                "in namespace %s (deploy/kubernetes/rbac.yaml): %s",
                is_object ? "apps" : "autoscaling", resource, is_object ? "get" : "list",
                location->namespace, user);
@@ -57,7 +57,7 @@ static void explain_status(const struct http_response *response,
     ret->retry_later = status == 429 || status == 503 || is_conflict;
     if (status == 401) {
         error_fill(error, ERROR_DENIED,
-                   "%s doesn't know Noctua (401): on EKS add an access entry for its role, "
+                   "%-s doesn't know Noctua (401): on EKS add an access entry for its role, "
                    "elsewhere renew what the kubeconfig logs in with",
                    cluster);
     } else if (status == 403) {
@@ -69,7 +69,7 @@ static void explain_status(const struct http_response *response,
         error_fill(error, ERROR_CONFLICT,
                    "somebody changed it at the same time, so nothing was written");
     } else if (status >= 500 || status == 429 || status == 404) {
-        error_fill(error, ERROR_UNAVAILABLE, "%s answers %ld: %s", cluster, status, words);
+        error_fill(error, ERROR_UNAVAILABLE, "%-s answers %ld: %s", cluster, status, words);
     } else {
         ret->for_good = true;
         error_fill(error, ERROR_REFUSED, "refused (%ld): %s", status, words);
@@ -91,7 +91,7 @@ bool kubernetes_is_refused(const struct http_response *response,
          * settings are invalid, and the error is left as it is. */
         if (location->region[0] != '\0') {
             ret->error = driver_error_as_retryable(&response->error);
-            error_add_prefix(&ret->error, "%s", cluster);
+            error_add_prefix(&ret->error, "%-s", cluster);
         }
         return true;
     }

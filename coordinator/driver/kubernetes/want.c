@@ -141,10 +141,9 @@ static void find_obstacle(const json_t *object, const char *written, struct driv
     /* The HTTP port shows the first word, so that must be a code, such as FailedCreate. */
     const char *code = json_member_text(obstacle, "reason");
     code = code[0] != '\0' ? code : json_member_text(obstacle, "type");
-    char words[sizeof copies->obstacle];
-    (void)snprintf(words, sizeof words, "%s%s%s", code, code[0] == '\0' ? "" : ": ",
-                   json_member_text(obstacle, "message"));
-    driver_copy_words(copies->obstacle, sizeof copies->obstacle, words);
+    copies->obstacle = marked_line(marked_format(MARKED "%-s%s", MARKED_ARGS(marked_code(code)),
+                                                 code[0] == '\0' ? "" : ": ",
+                                                 json_member_text(obstacle, "message")));
 }
 
 /* Warns of two cases in which added pods wouldn't all become ready:
@@ -152,8 +151,7 @@ static void find_obstacle(const json_t *object, const char *written, struct driv
  *   new version, and the pods of the new version don't become ready.
  * - A StatefulSet has a pod that isn't ready. It then starts no further pod, unless its
  *   podManagementPolicy is Parallel. With Parallel, there is a warning only during a rollout. */
-void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
-                                  size_t size) {
+struct marked_text kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading) {
     const json_t *object = reading->object;
     const json_t *standstill = find_standstill(object);
     uint32_t ready = number_in(object, "status", "readyReplicas");
@@ -161,17 +159,17 @@ void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char
         json_member_text(json_object_get(object, "spec"), "podManagementPolicy"), "Parallel");
     bool rolls_out = !json_equal(part_of(object, "status", "currentRevision"),
                                  part_of(object, "status", "updateRevision"));
-    text[0] = '\0';
     if (standstill != NULL) {
-        (void)snprintf(text, size, "its rollout is stuck, so a raise would fall short: %s",
-                       json_member_text(standstill, "message"));
-    } else if (is_stateful(object) && is_observed(object) && ready < replicas_of(reading) &&
-               (rolls_out || !is_parallel)) {
-        (void)snprintf(
-            text, size, "%s %" PRIu32 " of %" PRIu32 " pods ready, so a raise would fall short",
+        return marked_line(marked_format("its rollout is stuck, so a raise would fall short: %s",
+                                         json_member_text(standstill, "message")));
+    }
+    if (is_stateful(object) && is_observed(object) && ready < replicas_of(reading) &&
+        (rolls_out || !is_parallel)) {
+        return marked_format(
+            "%-s %" PRIu32 " of %" PRIu32 " pods ready, so a raise would fall short",
             rolls_out ? "its rollout has" : "the StatefulSet has", ready, replicas_of(reading));
     }
-    (void)text_make_line(text_clean(text));
+    return MARKED_EMPTY;
 }
 
 static void count_copies(const struct kubernetes_reading *reading, struct driver_copies *ret) {
@@ -381,8 +379,8 @@ static void describe_reading(const struct kubernetes_reading *reading,
                              const struct kubernetes_want *want, struct capacity_seen *seen) {
     char restarted[64] = "";
     if (seen->is_undone) {
-        (void)TEXT_COPY(seen->words, "the pod template has lost this restart's annotation: "
-                                     "somebody has undone the rollout, or replaced it by another");
+        seen->words = marked_format("the pod template has lost this restart's annotation: "
+                                    "somebody has undone the rollout, or replaced it by another");
         return;
     }
     if (want->aim == CAPACITY_RESTARTED) {
@@ -416,7 +414,8 @@ enum error_code kubernetes_interpret_reading(const struct kubernetes_reading *re
     count_copies(reading, &ret->copies);
     ret->copies.restart = read_strategy(reading->object);
     ret->holds = aim_holds(reading, want, &ret->copies);
-    ret->needs_waking = ret->copies.obstacle[0] != '\0' && find_refusal(reading->object) != NULL;
+    ret->needs_waking =
+        !marked_is_empty(&ret->copies.obstacle) && find_refusal(reading->object) != NULL;
     ret->is_undone = want->aim == CAPACITY_RESTARTED && !is_marked_restarted(reading, want->eid);
     describe_reading(reading, want, ret);
     return ERROR_OK;

@@ -76,8 +76,7 @@ struct kubernetes_objection kubernetes_objection(const struct kubernetes_reading
 
 /* Writes to `text` why additional replicas wouldn't all become ready, even if the API accepts a
  * higher number of replicas. Writes "" if no reason is known. */
-void kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading, char *text,
-                                  size_t size);
+struct marked_text kubernetes_warn_of_shortfall(const struct kubernetes_reading *reading);
 
 /* Appends the JSON Patch for `part`, which is either the object (the Deployment or StatefulSet) or
  * its autoscaler. The patch scales up, scales down or restarts, as `want` says. Appends nothing if

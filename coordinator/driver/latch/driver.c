@@ -65,7 +65,7 @@ static void end_failed(struct operation *op, const struct error *error) {
     } else if (op->on_tested != NULL) {
         end_test(op, error, NULL);
     } else {
-        (void)TEXT_COPY(sent.message, error->message);
+        sent.message = error_marked(error);
         end_send(op, &sent);
     }
 }
@@ -129,7 +129,7 @@ static struct error describe_failure(const struct operation *op, const struct aw
          * the caller retry. */
         error.code = ERROR_UNAVAILABLE;
     }
-    error_add_prefix(&error, "S3, bucket %s", op->target.bucket.id);
+    error_add_prefix(&error, "S3, bucket %-s", op->target.bucket.id);
     (void)text_clean(error.message);
     return error;
 }
@@ -162,8 +162,7 @@ static void handle_get_reply(struct operation *op, const struct http_response *r
     }
     if (!text_equal(object.fence, op->fence_before)) {
         struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED};
-        (void)snprintf(sent.message, sizeof sent.message, "another fence is there: %.150s",
-                       object.fence);
+        sent.message = marked_format("another fence is there: %.150s", object.fence);
         end_send(op, &sent);
         return;
     }
@@ -199,7 +198,7 @@ static void handle_put_reply(struct operation *op, const struct http_response *r
         sent.reply = is_refusal ? DRIVER_REPLY_REFUSED : DRIVER_REPLY_UNKNOWN;
         sent.retry_later = status == 409 || status == 503 || refused->class == AWS_ERROR_THROTTLED;
     }
-    (void)TEXT_COPY(sent.message, sent.reply == DRIVER_REPLY_ACCEPTED ? "" : error->message);
+    sent.message = sent.reply == DRIVER_REPLY_ACCEPTED ? MARKED_EMPTY : error_marked(error);
     end_send(op, &sent);
 }
 

@@ -72,15 +72,15 @@ void mongo_op_answer(struct mongo_op *op, struct driver_sent *sent) {
 }
 
 void mongo_op_answer_sent(struct mongo_op *op, enum driver_reply reply, bool retry_later,
-                          const char *message) {
+                          struct marked_text message) {
     struct driver_sent sent = {.reply = reply, .retry_later = retry_later};
-    (void)snprintf(sent.message, sizeof sent.message, "%s", message);
+    sent.message = message;
     mongo_op_answer(op, &sent);
 }
 
 void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
     if (op->kind == OP_SEND || op->kind == OP_ACT) {
-        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, error->message);
+        mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false, error_marked(error));
         return;
     }
     release_op(op);
@@ -93,13 +93,13 @@ void mongo_op_answer_error(struct mongo_op *op, const struct error *error) {
 
 void mongo_op_answer_unavailable(struct mongo_op *op, const char *message) {
     struct error error;
-    error_fill(&error, ERROR_UNAVAILABLE, "%s", message);
+    error_fill(&error, ERROR_UNAVAILABLE, "%-s", message);
     mongo_op_answer_error(op, &error);
 }
 
-void mongo_op_answer_look(struct mongo_op *op, bool holds, const char *words) {
+void mongo_op_answer_look(struct mongo_op *op, bool holds, struct marked_text words) {
     struct database_seen seen = {.holds = holds};
-    (void)snprintf(seen.words, sizeof seen.words, "%s", words);
+    seen.words = words;
     release_op(op);
     op->on_look(op->context, NULL, &seen);
 }
@@ -145,7 +145,6 @@ static void send_listener_hello(uv_timer_t *timer);
  * operation stops waiting, and ends with an unknown outcome. */
 static void on_listener_reply(void *context, const struct mongo_reply *reply) {
     struct mongo_op *op = context;
-    char message[256];
     if (reply->result == MONGO_RESULT_CANCELLED) {
         return;
     }
@@ -155,9 +154,9 @@ static void on_listener_reply(void *context, const struct mongo_reply *reply) {
         waited || reply->result == MONGO_RESULT_REFUSED || reply->result == MONGO_RESULT_RESET;
     op->silences = is_silent ? op->silences + 1 : 0;
     if (op->silences > 0 && op->silences >= op->target.set.fall) {
-        (void)snprintf(message, sizeof message,
-                       "%.120s got the request and doesn't answer any more (%s)", op->host,
-                       mongo_result_text(reply->result));
+        struct marked_text message =
+            marked_format("%-.120s got the request and doesn't answer any more (%-s)", op->host,
+                          mongo_result_text(reply->result));
         mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, message);
         return;
     }
@@ -188,7 +187,7 @@ bool mongo_op_ends_too_late(struct mongo_op *op) {
         return false;
     }
     mongo_op_answer_sent(op, DRIVER_REPLY_NOT_SENT, false,
-                         "too late to send: reading the set took too long");
+                         marked_format("too late to send: reading the set took too long"));
     return true;
 }
 
@@ -224,10 +223,10 @@ static void find_stalled_writes(const struct mongo_op *op, const struct scan_mem
     struct mongo_count count = mongo_count(&view.facts, (struct mongo_premise){0});
     if (count.data_alive < count.data_need && !scan_commits_in_its_term(primary) &&
         mongo_version_of_wire(primary->answer.hello.wire_version) >= MONGO_TERM_FIRST_VERSION) {
-        (void)snprintf(ret->obstacle, sizeof ret->obstacle,
-                       "the set takes no new config until majority writes work again: %u of the %u "
-                       "members that they need can acknowledge",
-                       count.data_alive, count.data_need);
+        ret->obstacle = marked_format(
+            "the set takes no new config until majority writes work again: %u of the %u "
+            "members that they need can acknowledge",
+            count.data_alive, count.data_need);
         ret->obstacle_is_temporary = true;
     }
 }
@@ -265,7 +264,7 @@ static enum error_code read_config(const struct mongo_op *op, struct driver_read
                    op->scan.set.name, op->scan.set.config.version,
                    primary == NULL ? "none" : primary->host);
     if (forces) {
-        mongo_op_find_obstacle_to_force(op, ret->obstacle, sizeof ret->obstacle);
+        ret->obstacle = mongo_op_find_obstacle_to_force(op);
         return mongo_config_split(config, ret, error);
     }
     ret->database.write_concern = primary == NULL ? MONGO_CONCERN_UNNEEDED : primary->concern;
@@ -276,7 +275,7 @@ static enum error_code read_config(const struct mongo_op *op, struct driver_read
     if (op->target.change == DRIVER_SET_READMIT) {
         mongo_op_find_obstacle_to_return(op, primary, ret);
     }
-    if (op->kind == OP_READ && primary != NULL && ret->obstacle[0] == '\0') {
+    if (op->kind == OP_READ && primary != NULL && marked_is_empty(&ret->obstacle)) {
         find_stalled_writes(op, primary, ret);
     }
     enum error_code code = mongo_config_split(config, ret, error);
@@ -387,15 +386,16 @@ static void after_scan_to_send(struct mongo_op *op) {
     }
     if (code != ERROR_OK) {
         mongo_op_answer_error(op, &error);
-    } else if (op->has_states && reading.obstacle[0] != '\0') {
+    } else if (op->has_states && !marked_is_empty(&reading.obstacle)) {
         /* An obstacle stops only a request that changes more than the fence (op->has_states). A
          * request that only replaces the fence, such as a burn, adds no member to the set. Such a
          * request skips this branch, and is sent despite the obstacle. */
         mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, reading.obstacle_is_temporary,
                              reading.obstacle);
     } else if (!is_as_expected(op, &reading)) {
-        mongo_op_answer_sent(op, DRIVER_REPLY_REFUSED, false,
-                             "the fence or the config has changed: nothing was sent");
+        mongo_op_answer_sent(
+            op, DRIVER_REPLY_REFUSED, false,
+            marked_format("the fence or the config has changed: nothing was sent"));
     } else if (text_equal(op->fence_before, op->fence_after) && lacks_second_config(op, &reading)) {
         send_second_config(op, &reading.state, primary->host);
     } else {
@@ -511,7 +511,7 @@ static void close_driver(struct driver *base) {
     while (!TAILQ_EMPTY(&driver->ops)) {
         struct mongo_op *op = TAILQ_FIRST(&driver->ops);
         if (op->sender != NULL && (op->kind == OP_SEND || op->kind == OP_ACT)) {
-            mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, cancelled.message);
+            mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, error_marked(&cancelled));
         } else {
             mongo_op_answer_error(op, &cancelled);
         }

@@ -36,13 +36,13 @@ __attribute__((format(printf, 2, 3))) static void note_obstacle(struct mongo_op 
                                                                 const char *format, ...) {
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(op->election.obstacle, sizeof op->election.obstacle, format, arguments);
+    op->election.obstacle = marked_vformat(format, arguments);
     va_end(arguments);
 }
 
 static void give_up_election(struct mongo_op *op) {
     struct driver_sent sent = {.reply = DRIVER_REPLY_REFUSED, .retry_ms = op->election.retry_ms};
-    (void)TEXT_COPY(sent.message, op->election.obstacle);
+    sent.message = op->election.obstacle;
     mongo_op_answer(op, &sent);
 }
 
@@ -178,7 +178,7 @@ static void on_request_answered(void *context, const struct mongo_reply *reply) 
         return;
     }
     mongo_refusal_explain(op->host, reply, &sent);
-    note_obstacle(op, "%s", sent.message);
+    op->election.obstacle = sent.message;
     if (sent.retry_later && text_equal(op->host, op->election.candidate)) {
         /* The candidate has refused for a reason that won't go away soon, for example because
          * Noctua's user lacks a permission. So end this attempt, instead of asking again at
@@ -218,7 +218,7 @@ static bool ends_at_primary(struct mongo_op *op, const struct mongo_view *view) 
         return false;
     } else {
         if (!has_stayed) {
-            note_obstacle(op, "the set has elected %.120s instead", primary->host);
+            note_obstacle(op, "the set has elected %-.120s instead", primary->host);
         }
         keep_primary(op, view);
     }
@@ -236,7 +236,7 @@ static void continue_election(void *context) {
     }
     const struct mongo_member *candidate = mongo_find_member(&view.facts, election->candidate);
     if (candidate == NULL || !mongo_member_has_data(candidate)) {
-        note_obstacle(op, "%.120s can't be promoted any more", election->candidate);
+        note_obstacle(op, "%-.120s can't be promoted any more", election->candidate);
         election->retry_ms = READ_AGAIN_MS;
         give_up_election(op);
         return;
@@ -248,7 +248,7 @@ static void continue_election(void *context) {
     bool takes_over =
         other != NULL && view.primary == NONE_INDEX && other->answers && is_ahead(other, candidate);
     if (candidate->state == MONGO_PRIMARY) {
-        note_obstacle(op, "%.120s is elected, and takes no writes yet", candidate->host);
+        note_obstacle(op, "%-.120s is elected, and takes no writes yet", candidate->host);
         if (!election->has_ended_catch_up && !can_catch_up(&view, candidate)) {
             /* The candidate is elected, but accepts no writes yet, because it is in MongoDB's
              * catch-up phase. In that phase it waits until every member has answered a heartbeat,
@@ -259,10 +259,10 @@ static void continue_election(void *context) {
             return;
         }
     } else if (other != NULL && (!op->target.may_depose || takes_over)) {
-        note_obstacle(op, "%.120s is primary, and %s", other->host,
+        note_obstacle(op, "%-.120s is primary, and %-s", other->host,
                       other->answers ? "takes no writes" : "doesn't answer the leader");
     } else if (!would_be_elected(&view, candidate)) {
-        note_obstacle(op, "%.120s lacks writes that the voters have", candidate->host);
+        note_obstacle(op, "%-.120s lacks writes that the voters have", candidate->host);
     } else if (has_time || !election->has_stood) {
         election->has_stood = true;
         ask_candidate(op, "replSetStepUp");
@@ -296,7 +296,7 @@ static void step_down(struct mongo_op *op) {
          * primary first waits for the secondaries, so the candidate still gets these writes. */
         BSON_APPEND_BOOL(command, "force", true);
     }
-    note_obstacle(op, "%.120s hasn't stepped down", primary);
+    note_obstacle(op, "%-.120s hasn't stepped down", primary);
     op->election.asked_step_down = true;
     mongo_op_send_once(op, primary, "admin", command,
                        1000 * wait_s + 3 * op->scan.target.timeout_ms, on_request_answered);
@@ -335,7 +335,7 @@ static void promote_member(struct mongo_op *op, const struct mongo_view *view,
          * why the last step-down failed. */
         if (!is_near) {
             note_obstacle(op,
-                          "%.120s is more than %u s behind the primary, which goes on taking "
+                          "%-.120s is more than %u s behind the primary, which goes on taking "
                           "writes until that member has caught up",
                           candidate->host, mongo_hold_s(&view->facts));
         }

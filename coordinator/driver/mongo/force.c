@@ -32,31 +32,29 @@ static bool member_answers(const struct mongo_op *op, const char *host) {
            set_answer_stranger(&member->answer, op->scan.set.name) == NULL;
 }
 
-void mongo_op_find_obstacle_to_force(const struct mongo_op *op, char *words, size_t size) {
+struct marked_text mongo_op_find_obstacle_to_force(const struct mongo_op *op) {
     const struct mongo_config *config = &op->scan.set.config;
     const struct scan_member *primary = scan_primary(&op->scan, NULL);
-    words[0] = '\0';
     if (primary != NULL) {
-        (void)snprintf(words, size, "%.120s is primary: no config has to be forced", primary->host);
-        return;
+        return marked_format("%-.120s is primary: no config has to be forced", primary->host);
     }
     if (config->member_count > MONGO_MEMBER_MAX) {
-        (void)snprintf(words, size, "the set has more than %d members: force it by hand",
-                       MONGO_MEMBER_MAX);
+        return marked_format("the set has more than %d members: force it by hand",
+                             MONGO_MEMBER_MAX);
     }
-    for (uint32_t i = 0; i < config->member_count && words[0] == '\0'; i++) {
+    for (uint32_t i = 0; i < config->member_count; i++) {
         const char *host = config->members[i].host;
         bool left_out = is_left_out(op, host);
         if (member_answers(op, host) == left_out) {
-            (void)snprintf(words, size, "%.120s %s", host,
-                           left_out ? "answers: it isn't dead"
-                                    : "doesn't answer, and wasn't declared dead");
+            return marked_format("%-.120s %-s", host,
+                                 left_out ? "answers: it isn't dead"
+                                          : "doesn't answer, and wasn't declared dead");
         }
     }
-    if (words[0] == '\0' && !member_answers(op, op->target.pinned)) {
-        (void)snprintf(words, size, "%.120s, which is to be asked, doesn't answer",
-                       op->target.pinned);
+    if (!member_answers(op, op->target.pinned)) {
+        return marked_format("%-.120s, which is to be asked, doesn't answer", op->target.pinned);
     }
+    return MARKED_EMPTY;
 }
 
 /* --- readmission --- */
@@ -139,8 +137,6 @@ static const char *find_partner(const struct mongo_op *op, const struct scan_mem
 static void check_returning_member(const struct mongo_op *op, const struct scan_member *primary,
                                    struct driver_reading *ret) {
     const char *host = op->target.hosts[0];
-    char *words = ret->obstacle;
-    const size_t size = sizeof ret->obstacle;
     bool has_data = !mongo_driver_is_arbiter(&op->target.left_out);
     const struct scan_member *member = scan_find(&op->scan, host);
     uint64_t term_without_member = op->target.left_out.term;
@@ -149,21 +145,21 @@ static void check_returning_member(const struct mongo_op *op, const struct scan_
     const char *partner = find_partner(op, member);
     term = term_without_member != 0 && term_without_member < term ? term_without_member : term;
     if (has_data && !member->tells_oplog && member->answer.is_anonymous) {
-        (void)snprintf(words, size, "%.120s " NO_LOGIN, host);
+        ret->obstacle = marked_format("%-.120s " NO_LOGIN, host);
     } else if (has_data && !member->tells_oplog) {
-        (void)snprintf(words, size, "%.120s doesn't report the end of its oplog (local.oplog.rs)",
-                       host);
+        ret->obstacle =
+            marked_format("%-.120s doesn't report the end of its oplog (local.oplog.rs)", host);
         ret->obstacle_is_temporary = true; /* the member may be starting */
     } else if (has_data && member->oplog_term >= term) {
-        (void)snprintf(words, size,
-                       "%.100s has writes of term %" PRIu64 ", and the set was in term %" PRIu64
-                       " without it: they can't be told apart. Empty its data directory first",
-                       host, member->oplog_term, term);
+        ret->obstacle =
+            marked_format("%-.100s has writes of term %" PRIu64 ", and the set was in term %" PRIu64
+                          " without it: they can't be told apart. Empty its data directory first",
+                          host, member->oplog_term, term);
     } else if (partner != NULL) {
-        (void)snprintf(words, size,
-                       "%.85s runs with the old config as well: with %.85s it can elect a "
-                       "primary. Stop it first",
-                       partner, host);
+        ret->obstacle =
+            marked_format("%-.85s runs with the old config as well: with %-.85s it can elect a "
+                          "primary. Stop it first",
+                          partner, host);
     }
 }
 
@@ -191,8 +187,8 @@ static void explain_silent_member(const struct mongo_op *op, struct driver_readi
     if (why == NULL && member != NULL && member->answer.result == MONGO_RESULT_AUTH) {
         why = NO_LOGIN;
     }
-    (void)snprintf(ret->obstacle, sizeof ret->obstacle, "%.120s %s", host,
-                   why != NULL ? why : "doesn't answer: start it first");
+    ret->obstacle =
+        marked_format("%-.120s %-s", host, why != NULL ? why : "doesn't answer: start it first");
 }
 
 void mongo_op_find_obstacle_to_return(const struct mongo_op *op, const struct scan_member *primary,
@@ -202,10 +198,10 @@ void mongo_op_find_obstacle_to_return(const struct mongo_op *op, const struct sc
     } else if (primary != NULL && op->target.left_out.size_bytes > 0) {
         check_returning_member(op, primary, ret);
     }
-    if (ret->obstacle[0] == '\0' && primary != NULL && gives_a_vote(op) &&
+    if (marked_is_empty(&ret->obstacle) && primary != NULL && gives_a_vote(op) &&
         !scan_commits_hold(&op->scan, primary)) {
-        (void)TEXT_COPY(ret->obstacle, "no majority of the voters has all acknowledged writes yet: "
-                                       "try again once they have caught up");
+        ret->obstacle = marked_format("no majority of the voters has all acknowledged writes yet: "
+                                      "try again once they have caught up");
         ret->obstacle_is_temporary = true;
     }
 }

@@ -60,7 +60,8 @@ void mongo_op_freeze_rivals(struct mongo_op *op) {
 }
 
 static void answer_unfrozen(struct mongo_op *op) {
-    mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "members elsewhere may stand again");
+    mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false,
+                         marked_format("members elsewhere may stand again"));
 }
 
 /* Ends the freeze of every member outside the destination, so that these members may be elected

@@ -29,7 +29,7 @@ struct election_try {
     uint64_t until_ms;
     uint32_t retry_ms; /* see driver_sent.retry_ms */
     bool asked_step_down, has_stood, has_ended_catch_up;
-    char obstacle[256]; /* for people: why the candidate isn't primary yet */
+    struct marked_text obstacle; /* for people: why the candidate isn't primary yet */
 };
 
 struct mongo_op {
@@ -87,10 +87,10 @@ struct mongo_driver {
  * afterwards. */
 void mongo_op_answer(struct mongo_op *op, struct driver_sent *sent);
 void mongo_op_answer_sent(struct mongo_op *op, enum driver_reply reply, bool retry_later,
-                          const char *message);
+                          struct marked_text message);
 void mongo_op_answer_error(struct mongo_op *op, const struct error *error);
 void mongo_op_answer_unavailable(struct mongo_op *op, const char *message);
-void mongo_op_answer_look(struct mongo_op *op, bool holds, const char *words);
+void mongo_op_answer_look(struct mongo_op *op, bool holds, struct marked_text words);
 
 /* Ends the operation if its deadline leaves no time to send anything. Returns true if the operation
  * has ended. */
@@ -114,7 +114,7 @@ void mongo_refusal_explain(const char *host, const struct mongo_reply *reply,
 
 /* Checks whether a forced config may be sent now (force.c). If it may not, writes the reason to
  * `words`. Otherwise writes "". */
-void mongo_op_find_obstacle_to_force(const struct mongo_op *op, char *words, size_t size);
+struct marked_text mongo_op_find_obstacle_to_force(const struct mongo_op *op);
 /* force.c: if the member op->target.hosts[0] can't be readmitted now, writes the reason to
  * ret->obstacle. `primary` is NULL if the set has no primary. */
 void mongo_op_find_obstacle_to_return(const struct mongo_op *op, const struct scan_member *primary,

@@ -10,19 +10,19 @@
 #define WRITE_TIMEOUT_MS 5000
 
 /* Whether the scan found a writable primary in the destination. If the spec says `steer: none`,
- * moves never promote a member, so a writable primary in any region is enough. `words` receives a
- * description of the result for people. */
-static bool primary_is_there(const struct mongo_op *op, char *words, size_t size) {
+ * moves never promote a member, so a writable primary in any region is enough. *ret_words receives
+ * a description of the result for people. */
+static bool primary_is_there(const struct mongo_op *op, struct marked_text *ret_words) {
     uint32_t region;
     const struct scan_member *primary = scan_primary(&op->scan, &region);
     if (primary == NULL) {
-        (void)snprintf(words, size, "no member is a writable primary (%.120s)",
-                       op->scan.trouble[0] == '\0' ? "all answer" : op->scan.trouble);
+        *ret_words = marked_format("no member is a writable primary (%.120s)",
+                                   op->scan.trouble[0] == '\0' ? "all answer" : op->scan.trouble);
         return false;
     }
     bool is_there = region == op->target.to || !spec_promotes(&op->target.set);
-    (void)snprintf(words, size, "primary is %.120s%s", primary->host,
-                   is_there ? "" : ", elsewhere");
+    *ret_words =
+        marked_format("primary is %-.120s%-s", primary->host, is_there ? "" : ", elsewhere");
     return is_there;
 }
 
@@ -55,7 +55,7 @@ static void on_find_write_reply(void *context, const struct mongo_reply *reply) 
     }
     if (reply->result != MONGO_RESULT_OK) {
         struct error error;
-        error_fill(&error, ERROR_UNAVAILABLE, "%.120s: %.100s", op->host, reply->detail);
+        error_fill(&error, ERROR_UNAVAILABLE, "%-.120s: %.100s", op->host, reply->detail);
         mongo_op_answer_error(op, &error);
         return;
     }
@@ -63,7 +63,8 @@ static void on_find_write_reply(void *context, const struct mongo_reply *reply) 
                  bson_iter_find_descendant(&iter, "cursor.firstBatch.0.eid", &at) &&
                  BSON_ITER_HOLDS_UTF8(&at) && text_equal(bson_iter_utf8(&at, NULL), op->eid);
     const char *proof = op->target.writes_alone ? WRITTEN_ALONE : "a majority has the write";
-    mongo_op_answer_look(op, holds, holds ? proof : "the write isn't there yet");
+    mongo_op_answer_look(op, holds,
+                         marked_format("%-s", holds ? proof : "the write isn't there yet"));
 }
 
 static void find_write(struct mongo_op *op, const struct scan_member *primary) {
@@ -106,17 +107,17 @@ static bool is_old_side(const struct mongo_op *op, struct error *error) {
 }
 
 void mongo_op_look(struct mongo_op *op) {
-    char words[256];
+    struct marked_text words;
     struct error error;
     const struct scan_member *primary = scan_primary(&op->scan, NULL);
     if (is_old_side(op, &error)) {
         /* Report that the promotion isn't complete, instead of reporting an error. If the step has
          * been cancelled, the executor can end it only after this function has given an answer, and
          * an error isn't an answer. */
-        mongo_op_answer_look(op, false, error.message);
+        mongo_op_answer_look(op, false, error_marked(&error));
         return;
     }
-    bool is_in_destination = primary_is_there(op, words, sizeof words);
+    bool is_in_destination = primary_is_there(op, &words);
     if (!is_in_destination || op->aim == DATABASE_PROMOTED) {
         mongo_op_answer_look(op, is_in_destination, words);
         return;
@@ -125,13 +126,14 @@ void mongo_op_look(struct mongo_op *op) {
      * members. Merely finding Noctua's test document wouldn't prove that this primary works,
      * because an earlier primary may have written that document. */
     if (!op->target.writes_alone && !scan_commits_in_its_term(primary)) {
-        mongo_op_answer_look(op, false, "no majority follows the new primary yet");
+        mongo_op_answer_look(op, false, marked_format("no majority follows the new primary yet"));
         return;
     }
     if (op->target.set.write_check[0] == '\0') {
         mongo_op_answer_look(op, true,
-                             op->target.writes_alone ? WRITTEN_ALONE
-                                                     : "a majority follows the new primary");
+                             marked_format("%-s", op->target.writes_alone
+                                                      ? WRITTEN_ALONE
+                                                      : "a majority follows the new primary"));
         return;
     }
     find_write(op, primary);
@@ -151,7 +153,7 @@ static void on_write_reply(void *context, const struct mongo_reply *reply) {
     const char *trouble = "";
     if (reply->result == MONGO_RESULT_OK && !mongo_read_write(reply->document, &trouble)) {
         /* A reply with `ok: 1` can still report that the write or its write concern has failed. */
-        mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, trouble);
+        mongo_op_answer_sent(op, DRIVER_REPLY_UNKNOWN, false, marked_format("%-s", trouble));
         return;
     }
     mongo_op_on_command_reply(context, reply);
@@ -164,7 +166,8 @@ static void write_once(struct mongo_op *op) {
     const char *collection;
     const struct scan_member *primary = scan_primary(&op->scan, NULL);
     if (op->target.set.write_check[0] == '\0') {
-        mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, "the primary writes by itself");
+        mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false,
+                             marked_format("the primary writes by itself"));
         return;
     }
     /* The caller has seen a primary, but scan_primary can still return NULL if two members claim to
@@ -191,8 +194,8 @@ static void write_once(struct mongo_op *op) {
 }
 
 static void answer_promoted(struct mongo_op *op) {
-    char words[256];
-    (void)primary_is_there(op, words, sizeof words);
+    struct marked_text words;
+    (void)primary_is_there(op, &words);
     mongo_op_answer_sent(op, DRIVER_REPLY_ACCEPTED, false, words);
 }
 
@@ -208,13 +211,13 @@ void mongo_op_on_promoted(struct mongo_op *op) {
 }
 
 void mongo_op_act(struct mongo_op *op) {
-    char words[256];
+    struct marked_text words;
     struct error error;
     if (op->aim == DATABASE_UNFROZEN) {
         mongo_op_thaw_rivals(op);
     } else if (is_old_side(op, &error)) {
         mongo_op_answer_error(op, &error);
-    } else if (op->aim == DATABASE_WRITTEN && primary_is_there(op, words, sizeof words)) {
+    } else if (op->aim == DATABASE_WRITTEN && primary_is_there(op, &words)) {
         mongo_op_on_promoted(op);
     } else if (spec_promotes(&op->target.set)) {
         /* Promote a member of the destination. This branch is also reached when the caller only

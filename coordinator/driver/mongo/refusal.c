@@ -90,8 +90,7 @@ void mongo_refusal_explain(const char *host, const struct mongo_reply *reply,
     bool advises = row->advice[0] != '\0';
     ret->retry_later = row->remedy == REMEDY_WAIT;
     ret->for_good = row->remedy == REMEDY_PERSON && reply->result == MONGO_RESULT_SERVER;
-    (void)snprintf(ret->message, sizeof ret->message, "%.40s: %.*s (%" PRId32 ")%s%.55s", host,
-                   advises ? 140 : 195,
-                   reply->result == MONGO_RESULT_OK ? "ok" : cause_of(reply->detail),
-                   reply->server_code, advises ? ": " : "", row->advice);
+    ret->message = marked_format("%-.40s: %.*s (%" PRId32 ")%s%.55s", host, advises ? 140 : 195,
+                                 reply->result == MONGO_RESULT_OK ? "ok" : cause_of(reply->detail),
+                                 reply->server_code, advises ? ": " : "", row->advice);
 }

@@ -111,7 +111,7 @@ static void explain_unknown(const struct mongo_scan *scan, struct error *error) 
         }
     }
     if (stranger != NULL) {
-        error_fill(error, ERROR_INVALID, "%.120s %s", host, mongo_non_member_text(stranger));
+        error_fill(error, ERROR_INVALID, "%-.120s %-s", host, mongo_non_member_text(stranger));
     } else {
         error_fill(error, ERROR_UNAVAILABLE, "no member tells the set's config (%s)",
                    scan->trouble[0] == '\0' ? "not of this set" : scan->trouble);

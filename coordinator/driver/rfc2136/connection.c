@@ -49,7 +49,7 @@ static void close_socket(struct rfc2136_connection *connection) {
 
 static void fail(struct rfc2136_connection *connection, const char *what, int status) {
     struct error error;
-    error_fill(&error, status == UV_ETIMEDOUT ? ERROR_TIMEOUT : ERROR_UNAVAILABLE, "%s: %s", what,
+    error_fill(&error, status == UV_ETIMEDOUT ? ERROR_TIMEOUT : ERROR_UNAVAILABLE, "%-s: %-s", what,
                status == UV_EOF ? "the server closed the connection" : uv_strerror(status));
     connection->options.on_failure(connection->options.context, &error);
 }
@@ -64,7 +64,7 @@ static void on_timeout(uv_timer_t *timer) {
         connect_next(connection, UV_ETIMEDOUT);
         return;
     }
-    error_fill(&error, ERROR_TIMEOUT, "%s within %s",
+    error_fill(&error, ERROR_TIMEOUT, "%-s within %-s",
                connection->is_open ? "no reply" : "its name wasn't resolved",
                text_from_duration_ms(connection->options.timeout_ms, duration));
     connection->options.on_failure(connection->options.context, &error);

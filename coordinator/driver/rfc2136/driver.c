@@ -89,7 +89,7 @@ static void end_call(struct call *call, const struct error *error) {
     call->is_over = true;
     call->end = *error;
     if (error->code != ERROR_OK) {
-        error_add_prefix(&call->end, "name server %.80s", call->target.spec.server);
+        error_add_prefix(&call->end, "name server %-.80s", call->target.spec.server);
         (void)text_clean(call->end.message);
     }
     schedule_soon(call->owner);
@@ -105,7 +105,7 @@ static void fail_call(struct call *call, const struct error *error) {
 static void end_late_call(struct call *call) {
     struct error error;
     error_fill(
-        &error, ERROR_TIMEOUT, "%s",
+        &error, ERROR_TIMEOUT, "%-s",
         call->has_waited
             ? "it is silent or slow: the time ran out while earlier requests waited for its replies"
             : "the time ran out before the request could be sent");
@@ -128,7 +128,7 @@ static void deliver_sent(const struct call *call) {
     /* The Raft log needs an ID for each accepted change, but DNS servers assign none. So use the
      * fixed text "updated" as the ID. */
     (void)TEXT_COPY(sent.change_id, sent.reply == DRIVER_REPLY_ACCEPTED ? "updated" : "");
-    (void)TEXT_COPY(sent.message, call->end.message);
+    sent.message = error_marked(&call->end);
     call->on_sent(call->context, &sent);
 }
 
@@ -146,11 +146,10 @@ static void deliver_servers(const struct call *call) {
     struct zone_servers *servers = call->context;
     bool is_read = call->outcome == RFC2136_DONE &&
                    rfc2136_read_servers(&call->batch.messages[0].reply, call->zone, servers);
-    const char *trouble =
-        call->end.code == ERROR_OK ? "the zone has no NS record" : call->end.message;
     servers->is_being_read = false;
-    servers->trouble[0] = '\0';
-    (void)TEXT_APPEND(servers->trouble, "%s", is_read ? "" : trouble);
+    servers->trouble = is_read                      ? MARKED_EMPTY
+                       : call->end.code == ERROR_OK ? marked_format("the zone has no NS record")
+                                                    : error_marked(&call->end);
 }
 
 /* Reports the result of the finished operation `call` to whoever requested it, and frees `call`.

@@ -43,7 +43,7 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
     const struct rfc2136_reply *probe = probe_reply(batch, RFC2136_PROBE_ANY_CLOCK);
     if (reply->signature_error == BADTIME && reply->clock_ahead_s != 0) {
         error_fill(error, ERROR_NO_CREDENTIALS,
-                   "its clock is %" PRId64 " s %s this node's, and signatures allow %d s: set the "
+                   "its clock is %" PRId64 " s %-s this node's, and signatures allow %d s: set the "
                    "clock that is wrong",
                    imaxabs(reply->clock_ahead_s), reply->clock_ahead_s > 0 ? "ahead of" : "behind",
                    RFC2136_FUDGE_S);
@@ -69,10 +69,11 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
         return RFC2136_BAD_KEY;
     }
     if (reply->signature_error == BADKEY && !probe->is_signed) {
-        error_fill(error, ERROR_NO_CREDENTIALS,
-                   "it knows no %s key named %.64s for zone %s (BADKEY). Knot knows a key only for "
-                   "the zones whose ACL names it",
-                   key->algorithm, key->name, zone);
+        error_fill(
+            error, ERROR_NO_CREDENTIALS,
+            "it knows no %-s key named %.64s for zone %s (BADKEY). Knot knows a key only for "
+            "the zones whose ACL names it",
+            key->algorithm, key->name, zone);
         return RFC2136_BAD_KEY;
     }
     if (probe->code == LDNS_RCODE_NOTAUTH && !probe->is_signed) {
@@ -95,7 +96,7 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
         } else {
             error_fill(error, ERROR_NO_CREDENTIALS,
                        "it refuses an update, and doesn't say why: see its log. It must be the "
-                       "primary of zone %s, and allow updates with the key %.64s from this node",
+                       "primary of zone %-s, and allow updates with the key %.64s from this node",
                        zone, key->name);
         }
         return RFC2136_NO_RIGHT;
@@ -104,10 +105,10 @@ static enum rfc2136_outcome judge_refusal(const struct rfc2136_batch *batch,
      * Only an update tells the two cases apart, because an update gets NOTAUTH if the zone is
      * missing. */
     if (is_update || harmless->code == LDNS_RCODE_NOTAUTH) {
-        error_fill(error, ERROR_UNAVAILABLE, "it has no zone %s (%s)", zone,
+        error_fill(error, ERROR_UNAVAILABLE, "it has no zone %-s (%-s)", zone,
                    code_name(reply->code));
     } else {
-        error_fill(error, ERROR_UNAVAILABLE, "it refuses this node's queries for zone %s (%s)",
+        error_fill(error, ERROR_UNAVAILABLE, "it refuses this node's queries for zone %-s (%-s)",
                    zone, code_name(reply->code));
     }
     return RFC2136_NO_ZONE;
@@ -134,11 +135,11 @@ static enum rfc2136_outcome judge_signed(const struct rfc2136_message *message, 
     if (is_update &&
         (code == LDNS_RCODE_NXRRSET || code == LDNS_RCODE_YXRRSET || code == LDNS_RCODE_NXDOMAIN)) {
         error_fill(error, ERROR_UNAVAILABLE,
-                   "the fence or a record is no longer as it was read (%s)", code_name(code));
+                   "the fence or a record is no longer as it was read (%-s)", code_name(code));
         return RFC2136_MISMATCH;
     }
     if (code == LDNS_RCODE_NOTZONE) {
-        error_fill(error, ERROR_UNAVAILABLE, "the fence or a record is outside zone %s (NOTZONE)",
+        error_fill(error, ERROR_UNAVAILABLE, "the fence or a record is outside zone %-s (NOTZONE)",
                    zone);
         return RFC2136_MALFORMED;
     }
@@ -146,7 +147,7 @@ static enum rfc2136_outcome judge_signed(const struct rfc2136_message *message, 
         error_fill(error, ERROR_UNAVAILABLE, "it calls the request malformed (FORMERR)");
         return RFC2136_MALFORMED;
     }
-    error_fill(error, ERROR_UNAVAILABLE, "it answers %s for zone %s: see the server's log",
+    error_fill(error, ERROR_UNAVAILABLE, "it answers %-s for zone %-s: see the server's log",
                code_name(code), zone);
     return RFC2136_UNCLEAR;
 }
@@ -165,7 +166,7 @@ enum rfc2136_outcome rfc2136_judge(const struct rfc2136_batch *batch,
         return judge_signed(message, is_update, zone, error);
     }
     error_fill(error, ERROR_UNAVAILABLE,
-               "it answers %s for zone %s, but without a valid signature of the key %.64s",
+               "it answers %-s for zone %-s, but without a valid signature of the key %.64s",
                code_name(reply->code), zone, key->name);
     return RFC2136_UNCLEAR;
 }

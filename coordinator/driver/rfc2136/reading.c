@@ -179,8 +179,8 @@ static const struct rfc2136_reply *find_reply(const struct rfc2136_batch *batch,
 }
 
 static void note_obstacle(struct rfc2136_reader *reader, const struct error *problem) {
-    if (reader->reading.obstacle[0] == '\0') {
-        (void)TEXT_COPY(reader->reading.obstacle, problem->message);
+    if (marked_is_empty(&reader->reading.obstacle)) {
+        reader->reading.obstacle = error_marked(problem);
     }
 }
 
@@ -226,8 +226,8 @@ static enum error_code take_fence(struct rfc2136_reader *reader, const struct rf
     (void)take_set(reader, batch, fence, "CNAME", sets);
     reading->fence_present = sets->count > 0;
     enum error_code code = ERROR_OK;
-    if (reading->obstacle[0] != '\0') {
-        code = error_set(error, ERROR_LIMIT, "%s", reading->obstacle);
+    if (!marked_is_empty(&reading->obstacle)) {
+        code = error_set(error, ERROR_LIMIT, MARKED, MARKED_ARGS(reading->obstacle));
     } else if (reading->fence_present) {
         code = zone_fence_read(sets, reading->fence, reading->fence_form, error);
     }
@@ -288,7 +288,7 @@ static void note_missing(struct rfc2136_reader *reader, const struct rfc2136_bat
     bool has_other = next_record(reply, wanted->name,
                                  is_cname ? LDNS_RR_TYPE_A : LDNS_RR_TYPE_CNAME, &at) != NULL;
     struct error problem;
-    error_fill(&problem, ERROR_NOT_FOUND, "record %.120s %s is not in zone %s%s", key->name,
+    error_fill(&problem, ERROR_NOT_FOUND, "record %-.120s %-s is not in zone %-s%-s", key->name,
                key->type, reader->target->spec.id,
                !has_other ? ": create it there"
                : is_cname ? ", where there is an A record: write `values`"
@@ -309,7 +309,7 @@ static void take_records(struct rfc2136_reader *reader, const struct rfc2136_bat
             note_missing(reader, batch, i);
         }
     }
-    if (reading->obstacle[0] == '\0' &&
+    if (marked_is_empty(&reading->obstacle) &&
         zone_records_to_blob(sets, &reading->state, &problem) != ERROR_OK) {
         note_obstacle(reader, &problem);
     }
@@ -394,7 +394,7 @@ static enum error_code give_up(const struct rfc2136_reader *reader, struct error
         last->state.size_bytes != earlier->state.size_bytes ||
         memcmp(last->state.bytes, earlier->state.bytes, last->state.size_bytes) != 0) {
         return error_set(error, ERROR_UNAVAILABLE,
-                         "zone %s keeps changing: %d readings in a row were out of date", zone,
+                         "zone %-s keeps changing: %d readings in a row were out of date", zone,
                          RFC2136_PASS_MAX);
     }
     bool has_ipv6 = false;
@@ -403,7 +403,7 @@ static enum error_code give_up(const struct rfc2136_reader *reader, struct error
     }
     return error_set(error, ERROR_UNAVAILABLE,
                      "it doesn't confirm its own answers, and doesn't say why. It must be the "
-                     "primary of zone %s, and answer without a cache%s",
+                     "primary of zone %-s, and answer without a cache%-s",
                      zone, has_ipv6 ? ". PowerDNS must store 2001:db8::1, not 2001:0db8::1" : "");
 }
 

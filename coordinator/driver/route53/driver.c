@@ -44,7 +44,7 @@ static void deliver_result(struct route53_call *call) {
     if (call->kind == CALL_SEND) {
         if (call->end.code != ERROR_OK) { /* the call failed before anything was sent */
             call->sent.reply = DRIVER_REPLY_NOT_SENT;
-            (void)snprintf(call->sent.message, sizeof call->sent.message, "%s", call->end.message);
+            call->sent.message = error_marked(&call->end);
         }
         call->on_sent(call->context, &call->sent);
     } else if (call->kind == CALL_GET) {

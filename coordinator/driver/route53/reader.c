@@ -492,7 +492,7 @@ static void describe_missing(struct route53_reader *reader, const struct wanted_
     const char *identifier = wanted->key->set_identifier;
     bool is_other = wanted->instead[0] != '\0';
     error_fill(
-        &reader->refused, ERROR_NOT_FOUND, "record %.120s %s%s%.40s is not in zone %.40s%s%s: %s",
+        &reader->refused, ERROR_NOT_FOUND, "record %-.120s %-s%s%.40s is not in zone %.40s%s%s: %s",
         reader->names[wanted->name].text, wanted->key->type, identifier[0] == '\0' ? "" : " ",
         identifier, reader->target->spec.id, is_other ? ", where there is " : "", wanted->instead,
         is_other ? wanted->advice : "create it there");
@@ -550,8 +550,8 @@ static enum error_code take_snapshot(struct route53_reader *reader, struct error
         zone_records_to_blob(records, &reader->now.state, &reader->refused) == ERROR_NO_MEMORY) {
         code = error_set(error, ERROR_NO_MEMORY, "out of memory");
     }
-    (void)snprintf(reader->now.obstacle, sizeof reader->now.obstacle, "%s",
-                   reader->refused.code == ERROR_OK ? "" : reader->refused.message);
+    reader->now.obstacle =
+        reader->refused.code == ERROR_OK ? MARKED_EMPTY : error_marked(&reader->refused);
     (void)snprintf(reader->now.summary, sizeof reader->now.summary, "%s",
                    summary.data == NULL ? "" : summary.data);
     (void)text_clean(reader->now.summary);
@@ -564,7 +564,8 @@ static enum error_code take_snapshot(struct route53_reader *reader, struct error
 
 static bool is_same_snapshot(const struct driver_reading *a, const struct driver_reading *b) {
     return a->fence_present == b->fence_present && strcmp(a->fence_form, b->fence_form) == 0 &&
-           strcmp(a->obstacle, b->obstacle) == 0 && a->state.size_bytes == b->state.size_bytes &&
+           strcmp(a->obstacle.whole, b->obstacle.whole) == 0 &&
+           a->state.size_bytes == b->state.size_bytes &&
            memcmp(a->state.bytes, b->state.bytes, a->state.size_bytes) == 0;
 }
 
@@ -593,7 +594,7 @@ static enum error_code end_pass(struct route53_reader *reader, bool *ret_done,
     reader->passes++;
     if (!done && reader->passes == ROUTE53_PASS_MAX) {
         return error_set(error, ERROR_UNAVAILABLE,
-                         "zone %s keeps changing: no two of %d listings agree",
+                         "zone %-s keeps changing: no two of %d listings agree",
                          reader->target->spec.id, ROUTE53_PASS_MAX);
     }
     if (!done) {

@@ -29,7 +29,7 @@ static struct error describe_refusal(const struct route53_call *call,
     if (reply->http->has_date) {
         uint64_t ours = clock_wall_ms(call->owner->options.clock);
         uint64_t theirs = reply->http->date_wall_ms;
-        error_fill(&error, error.code, "this machine's clock is %llu s %s Route 53's: set it (%s)",
+        error_fill(&error, error.code, "this machine's clock is %llu s %-s Route 53's: set it (%s)",
                    (unsigned long long)(ours > theirs ? ours - theirs : theirs - ours) / 1000,
                    ours > theirs ? "ahead of" : "behind", reply->error.message);
         (void)text_clean(error.message);
@@ -77,7 +77,7 @@ static void on_sent_reply(void *context, const struct aws_reply *reply) {
         sent->reply = DRIVER_REPLY_ACCEPTED;
         (void)TEXT_COPY(sent->change_id, info.id);
     }
-    (void)TEXT_COPY(sent->message, sent->reply == DRIVER_REPLY_ACCEPTED ? "" : error.message);
+    sent->message = sent->reply == DRIVER_REPLY_ACCEPTED ? MARKED_EMPTY : error_marked(&error);
     route53_call_end(call, &none);
 }
 

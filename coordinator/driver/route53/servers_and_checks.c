@@ -51,7 +51,7 @@ static void on_listed(void *context, const struct error *error, const struct buf
         store_name_servers(&page, zone);
         route53_listing_part_finish(&page);
     }
-    (void)TEXT_COPY(zone->trouble, zone->told.count == 0 ? problem.message : "");
+    zone->trouble = zone->told.count == 0 ? error_marked(&problem) : MARKED_EMPTY;
 }
 
 /* Reads the zone's name servers from its NS record. This way needs no permission other than the one
@@ -76,9 +76,9 @@ struct check_reading {
 };
 
 static void finish_check_read(struct check_reading *reading, enum set_check_result result,
-                              const char *what) {
+                              struct marked_text what) {
     struct set_check check = {.result = result};
-    (void)snprintf(check.words, sizeof check.words, "health check %.40s %.200s", reading->id, what);
+    check.words = marked_format("health check %.40s " MARKED, reading->id, MARKED_ARGS(what));
     reading->on_read(reading->context, NULL, &check);
     free(reading);
 }
@@ -87,17 +87,17 @@ static void finish_check_read(struct check_reading *reading, enum set_check_resu
  * callback gets the error. After a lasting error, such as a missing permission, the callback
  * instead gets the result SET_CHECK_UNREAD, with a text that says why the check can't be read. */
 static void fail_check_read(struct check_reading *reading, const struct error *error) {
-    char what[REASON_SIZE];
     if (error_retryable(error->code) || error->code == ERROR_CANCELLED) {
         reading->on_read(reading->context, error, NULL);
         free(reading);
         return;
     }
-    (void)snprintf(what, sizeof what, "can't be read: %.200s",
-                   error->code == ERROR_DENIED
-                       ? "allow route53:GetHealthCheck and route53:GetHealthCheckStatus"
-                       : error->message);
-    finish_check_read(reading, SET_CHECK_UNREAD, what);
+    struct marked_text why =
+        error->code == ERROR_DENIED
+            ? marked_format("allow route53:GetHealthCheck and route53:GetHealthCheckStatus")
+            : error_marked(error);
+    finish_check_read(reading, SET_CHECK_UNREAD,
+                      marked_format("can't be read: " MARKED, MARKED_ARGS(why)));
 }
 
 /* Ends the read of a health check, and reports whether the check passes. `is_up` is true if
@@ -105,9 +105,8 @@ static void fail_check_read(struct check_reading *reading, const struct error *e
  * the setting Inverted passes only if `is_up` is false. */
 static void finish_with_health(struct check_reading *reading, bool is_up, const char *why) {
     bool passes = is_up != reading->is_inverted;
-    char what[REASON_SIZE];
-    (void)snprintf(what, sizeof what, "%s (%s%s)", passes ? "passes" : "fails", why,
-                   reading->is_inverted ? ", inverted" : "");
+    struct marked_text what = marked_format("%-s (%-s%-s)", passes ? "passes" : "fails", why,
+                                            reading->is_inverted ? ", inverted" : "");
     finish_check_read(reading, passes ? SET_CHECK_PASSES : SET_CHECK_FAILS, what);
 }
 
@@ -120,7 +119,8 @@ static void on_status(void *context, const struct error *error, const struct buf
         latch_parse_check_status(body->data, body->size_bytes, &seen, &problem) != ERROR_OK) {
         fail_check_read(reading, error != NULL ? error : &problem);
     } else if (seen.reports == 0) {
-        finish_check_read(reading, SET_CHECK_UNREAD, "has no report of a checker yet");
+        finish_check_read(reading, SET_CHECK_UNREAD,
+                          marked_format("has no report of a checker yet"));
     } else {
         (void)snprintf(why, sizeof why, "%" PRIu32 " of %" PRIu32 " checkers succeed",
                        seen.successes, seen.reports);
@@ -149,7 +149,6 @@ static void on_settings(void *context, const struct error *error, const struct b
     struct check_reading *reading = context;
     struct xml_document document;
     struct error problem;
-    char what[REASON_SIZE];
     if (error != NULL || xml_parse(body->data, body->size_bytes, &document, &problem) != ERROR_OK) {
         fail_check_read(reading, error != NULL ? error : &problem);
         return;
@@ -159,14 +158,15 @@ static void on_settings(void *context, const struct error *error, const struct b
     const char *type = xml_child_text(&document, config, "Type");
     reading->is_inverted = xml_child_equals(&document, config, "Inverted", "true");
     if (type == NULL) {
-        finish_check_read(reading, SET_CHECK_UNREAD, "can't be read: the reply has no settings");
+        finish_check_read(reading, SET_CHECK_UNREAD,
+                          marked_format("can't be read: the reply has no settings"));
     } else if (xml_child_equals(&document, config, "Disabled", "true")) {
         finish_with_health(reading, true, "disabled");
     } else if (text_starts_with(type, "HTTP") || text_equal(type, "TCP")) {
         request_health_check(reading, "/status", on_status);
     } else {
-        (void)snprintf(what, sizeof what, "is not verified: its type is %.40s", type);
-        finish_check_read(reading, SET_CHECK_OPAQUE, what);
+        finish_check_read(reading, SET_CHECK_OPAQUE,
+                          marked_format("is not verified: its type is %.40s", type));
     }
     xml_finish(&document);
 }

@@ -118,13 +118,11 @@ bool zone_can_query(struct driver *driver, const struct zone_target *zone,
     }
     if (found->is_private) {
         ret_why->result = ANSWERS_PRIVATE;
-        (void)snprintf(ret_why->words, sizeof ret_why->words, "zone %.63s is private",
-                       zone->spec.id);
+        ret_why->words = marked_format("zone %-.63s is private", zone->spec.id);
     } else if (found->machines.count == 0) {
-        ret_why->result = found->trouble[0] == '\0' ? ANSWERS_NOT_YET : ANSWERS_UNVERIFIED;
-        (void)snprintf(ret_why->words, sizeof ret_why->words,
-                       "the name servers of zone %.40s aren't known: %.170s", zone->spec.id,
-                       found->trouble);
+        ret_why->result = marked_is_empty(&found->trouble) ? ANSWERS_NOT_YET : ANSWERS_UNVERIFIED;
+        ret_why->words = marked_format("the name servers of zone %-.40s aren't known: " MARKED,
+                                       zone->spec.id, MARKED_ARGS(found->trouble));
     }
     return !found->is_private && found->machines.count > 0;
 }
@@ -142,14 +140,12 @@ __attribute__((format(printf, 3, 4))) static void finish_asking(struct zone_answ
         .may_be_cached = asking->servers.count == 0,
         .ttl_s = asking->answer.is_authoritative && !asking->is_of_view ? asking->answer.ttl_s : 0,
         .may_lag = asking->may_lag};
-    char what[REASON_SIZE];
     va_list arguments;
     va_start(arguments, format);
-    (void)vsnprintf(what, sizeof what, format, arguments);
+    struct marked_text what = marked_cut(marked_vformat(format, arguments), 160);
     va_end(arguments);
-    (void)snprintf(answers.words, sizeof answers.words, "%.80s %s %.160s", asking->record.name,
-                   asking->record.type, what);
-    (void)text_clean(answers.words);
+    answers.words = marked_format("%-.80s %-s " MARKED, asking->record.name, asking->record.type,
+                                  MARKED_ARGS(what));
     for (uint32_t i = 0; i < asking->answer.count && i < TOLD_VALUE_MAX; i++) {
         (void)TEXT_APPEND(answers.values, "%s%s", i == 0 ? "" : "\n", asking->answer.items[i]);
     }
@@ -210,7 +206,7 @@ static void finish_with_best_region(struct zone_answer_query *asking) {
         asking->best_regions |= (uint32_t)(asking->matches[r] == asking->matches[best]) << r;
     }
     finish_asking(asking, best == asking->active ? ANSWERS_RIGHT : ANSWERS_ELSEWHERE,
-                  "leads to %s (%.80s)", asking->regions[best], asking->answer.items[0]);
+                  "leads to %-s (%.80s)", asking->regions[best], asking->answer.items[0]);
 }
 
 static void resolve_next_alias(struct zone_answer_query *asking);
@@ -224,7 +220,8 @@ static void on_alias_resolved(void *context, const struct error *error,
      * region, only the other region would match, and the record would seem to lead there. */
     if (error != NULL && error->code != ERROR_NOT_FOUND && asking->region == asking->active) {
         finish_asking(asking, ANSWERS_UNVERIFIED,
-                      "is an alias whose target can't be looked up: %.100s", error->message);
+                      "is an alias whose target can't be looked up: " MARKED,
+                      MARKED_ARGS(marked_cut(error_marked(error), 100)));
         return;
     }
     for (uint32_t i = 0; error == NULL && i < values->count; i++) {
@@ -263,8 +260,8 @@ static void retry_query(struct zone_answer_query *asking, const struct error *er
         try_server(asking);
         return;
     }
-    finish_asking(asking, ANSWERS_UNVERIFIED, "gets no answer from a name server: %.100s",
-                  error->message);
+    finish_asking(asking, ANSWERS_UNVERIFIED, "gets no answer from a name server: " MARKED,
+                  MARKED_ARGS(marked_cut(error_marked(error), 100)));
 }
 
 static void on_answer(void *context, const struct error *error, const struct name_values *values) {
@@ -338,9 +335,7 @@ static struct zone_answer_query *ask_one_server(void *context, uint32_t server,
 
 static void on_all_answered(void *context, const struct dns_answers *answers) {
     struct zone_answer_query *asking = context;
-    struct dns_answers cleaned = *answers;
-    (void)text_clean(cleaned.words);
-    asking->on_answered(asking->context, &cleaned);
+    asking->on_answered(asking->context, answers);
     free(asking);
 }
 

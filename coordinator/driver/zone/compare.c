@@ -207,7 +207,7 @@ bool zone_can_move(const struct zone_view *view, struct error *error) {
     for (uint32_t r = 0; r < view->state->spec.region_count; r++) {
         if (spec_may_serve(&view->state->spec, view->service, r) &&
             zone_desired(view, r, &desired, NULL, 0, error) != ERROR_OK) {
-            error_add_prefix(error, "no move to %s", view->state->spec.regions[r].name);
+            error_add_prefix(error, "no move to %-s", view->state->spec.regions[r].name);
             return false;
         }
     }

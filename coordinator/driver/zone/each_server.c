@@ -74,22 +74,22 @@ static struct dns_answers merge_answers(const struct each_server *each) {
         needed_count += !servers->items[i].is_optional;
     }
     if (chosen->result != ANSWERS_RIGHT) {
-        (void)snprintf(merged.words, sizeof merged.words, "%.140s at %s", chosen->words,
-                       server_list_describe(servers, highest, name));
+        merged.words = marked_format(MARKED " at %s", MARKED_ARGS(marked_cut(chosen->words, 140)),
+                                     server_list_describe(servers, highest, name));
     } else if (!merged.may_lag) {
         /* A provider looks after its own servers, and each may give other addresses of an alias. */
     } else if (worst->result != ANSWERS_RIGHT) {
         merged.has_weakness = true;
-        (void)snprintf(merged.words, sizeof merged.words, "%.94s, but %s %s", chosen->words,
-                       server_list_describe(servers, lowest, name),
-                       is_silent(worst) ? "gives no answer: check that name server"
-                                        : "has other records: check its zone transfers");
+        merged.words =
+            marked_format(MARKED ", but %s %s", MARKED_ARGS(marked_cut(chosen->words, 94)),
+                          server_list_describe(servers, lowest, name),
+                          is_silent(worst) ? "gives no answer: check that name server"
+                                           : "has other records: check its zone transfers");
     } else if (needed_count == 1) {
         merged.has_weakness = true;
-        (void)snprintf(
-            merged.words, sizeof merged.words,
-            "%.120s, as it should. Consider a secondary: %.60s is the zone's only name server",
-            chosen->words, servers->items[0].name);
+        merged.words = marked_format(
+            MARKED ", as it should. Consider a secondary: %.60s is the zone's only name server",
+            MARKED_ARGS(marked_cut(chosen->words, 120)), servers->items[0].name);
     }
     return merged;
 }

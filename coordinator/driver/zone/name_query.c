@@ -184,7 +184,7 @@ static void on_timer(uv_timer_t *timer) {
         return;
     }
     bool is_missing = query->status == ARES_ENODATA || query->status == ARES_ENOTFOUND;
-    error_fill(&error, is_missing ? ERROR_NOT_FOUND : ERROR_UNAVAILABLE, "%s",
+    error_fill(&error, is_missing ? ERROR_NOT_FOUND : ERROR_UNAVAILABLE, "%-s",
                ares_strerror(query->status));
     query->on_reply(query->context, &error, NULL);
 }

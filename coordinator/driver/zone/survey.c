@@ -343,7 +343,7 @@ void zone_survey(const struct zone_view *view, struct zone_apex *apex,
     assert(listing != NULL);
     learn_apex(listing, apex);
     judge_delegations(&survey);
-    if (view->reading->obstacle[0] == '\0') {
+    if (marked_is_empty(&view->reading->obstacle)) {
         zone_describe_sets(view, words, sizeof words);
     }
     if (words[0] != '\0') {

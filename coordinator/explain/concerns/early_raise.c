@@ -5,6 +5,7 @@
 #include "explain/concern.h"
 #include "explain/copies.h"
 #include "explain/preview.h"
+#include "explain/shown_text.h"
 #include "rows.h"
 
 /* Returns true if the region looks scaled down: in the leader's last readings, each of its
@@ -62,9 +63,9 @@ static void say_rising(const struct facts *facts, uint32_t service, uint32_t reg
                 region_name(facts->state, region));
     for (uint32_t c = 0; c < spec->capacity_count; c++) {
         struct copies_facts copies = facts_read_copies(facts, service, c, region);
-        if (copies.read_ms != 0 && copies.words[0] != '\0') {
+        if (copies.read_ms != 0 && !marked_is_empty(&copies.words)) {
             concern_say(concern->text, ", but %s has trouble: %s", spec->capacity[c].name,
-                        copies.words);
+                        TEXT_OF(facts, service, copies.words));
             break;
         }
     }

@@ -20,6 +20,7 @@
 #include "explain/past.h"
 #include "explain/promises.h"
 #include "explain/outlook_words.h"
+#include "explain/shown_text.h"
 
 /* How long a DNS step may wait for an accepted change to reach all of the zone's name servers.
  * After that, the step is reported as late. Route 53 usually needs less than a minute. */
@@ -124,14 +125,15 @@ static void say_why_step_waits(const struct facts *facts, const struct service *
                                const struct step *step, const char *trouble,
                                struct concern *concern) {
     const struct override *pause = state_override(facts->state, OVERRIDE_PAUSE, s->name, NULL);
-    const struct dns_answers answers =
-        dns_find_facts(facts, (uint32_t)(s - facts->state->services)).answers;
+    uint32_t service = (uint32_t)(s - facts->state->services);
+    const struct dns_answers answers = dns_find_facts(facts, service).answers;
     concern_say(concern->text, "epoch %" PRIu64 ": step %s waits", s->execution.epoch, step->name);
     if (step->phase == STEP_WAITING && pause != NULL) {
         concern_say(concern->text, ", paused by %s", pause->actor);
         (void)document_end_command(pause, concern->command);
     } else if (moved_by_latch(s, step) && answers.result == ANSWERS_ELSEWHERE) {
-        concern_say(concern->text, "%s. The latch is written, but %s", trouble, answers.words);
+        concern_say(concern->text, "%s. The latch is written, but %s", trouble,
+                    TEXT_OF(facts, service, answers.words));
         concern_advise(concern, ADVICE(ready, s->name));
     } else if (moved_by_latch(s, step)) {
         concern_say(concern->text, "%s. %s; records follow when Route 53 answers", trouble,

@@ -16,7 +16,7 @@
 #include "explain/concern.h"
 #include "explain/words.h"
 #include "explain/ending.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 
 /* A run must have waited for a person this long before the alarm is sent. The person who has just
  * started the run may be about to answer the run's question anyway. */
@@ -133,7 +133,7 @@ bool concern_run_failed(const struct facts *facts, uint32_t index, struct concer
     }
     const struct run_step *failed = say_run_step(facts->state, run, concern);
     concern_say(concern->text, "%s",
-                failed->detail[0] == '\0' ? "failed" : DETAIL_OF_RUN(facts, run, failed));
+                marked_is_empty(&failed->detail) ? "failed" : DETAIL_OF_RUN(facts, run, failed));
     concern_advise(concern, ADVICE(runs, DIGITS_OF(run->number)));
     concern->since_wall_ms = run->ended_wall_ms;
     concern->news = run->ended_wall_ms;

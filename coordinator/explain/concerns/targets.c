@@ -18,7 +18,7 @@
 #include "explain/target_advice.h"
 #include "explain/dns.h"
 #include "explain/words.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 #include "explain/target_readings.h"
 
 /* A zone's name servers must answer with the wrong region for this long before the alarm is sent.
@@ -132,10 +132,10 @@ bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
     uint64_t cached_ms =
         answers.may_be_cached ? spec_longest_ttl_ms(&facts->state->spec.services[service]) : 0;
     concern->page_after_ms = ANSWERS_PAGE_AFTER_MS + (uint32_t)cached_ms;
-    concern_say(concern->text, "%s, but %s is active. %s", answers.words,
+    concern_say(concern->text, "%s, but %s is active. %s", TEXT_OF(facts, service, answers.words),
                 region_name(facts->state, s->active),
                 answers.may_lag ? "Check that this name server gets the zone from the primary"
-                : check != NULL ? check->words
+                : check != NULL ? TEXT_OF(facts, service, check->words)
                                 : "Look at the record's health check and EvaluateTargetHealth");
     concern_advise(concern, ADVICE(ready, s->name));
     return true;

@@ -14,7 +14,7 @@
 #include "explain/checks.h"
 #include "explain/concern.h"
 #include "explain/databases.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 #include "explain/past.h"
 #include "explain/target_advice.h"
 #include "explain/waiting_steps.h"

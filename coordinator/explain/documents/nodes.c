@@ -10,6 +10,7 @@
 #include "explain/node_file.h"
 #include "explain/past.h"
 #include "explain/reach.h"
+#include "explain/shown_text.h"
 #include "explain/words.h"
 #include "explain/observers.h"
 
@@ -181,7 +182,7 @@ static void warn_of_link(const struct facts *facts, const char *peer, const char
                          json_t *warnings) {
     char why[ERROR_MESSAGE_MAX];
     if (error != NULL) {
-        (void)TEXT_COPY(why, error);
+        (void)TEXT_COPY(why, shown_quotation(facts, error));
         document_append(warnings, document_format("%s has no link to %s: %s", facts->node, peer,
                                                   text_clean(text_make_line(why))));
     }

@@ -14,7 +14,7 @@
 #include "explain/group.h"
 #include "explain/programs.h"
 #include "explain/words.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 
 /* Returns how long this step of the run usually takes. The time comes from the newest other run of
  * the same runbook in which the same step succeeded. Returns UINT64_MAX if the state has no such
@@ -76,7 +76,9 @@ static json_t *run_step_row(const struct facts *facts, const struct run *run, ui
     document_set(row, "region", document_text(step->region));
     document_set(row, "detail", document_text(DETAIL_OF_RUN(facts, run, step)));
     document_set(row, "trouble",
-                 is_current ? document_text(facts_read_run_trouble(facts, run->number)) : NULL);
+                 is_current ? document_text(TEXT_OF_RUN(facts, run->number,
+                                                        facts_read_run_trouble(facts, run->number)))
+                            : NULL);
     document_set(row, "took_ms",
                  document_known(took_ms(facts, step->started_wall_ms, step->ended_wall_ms)));
     document_set(row, "usual_ms", document_known(usual_step_ms(facts->state, run, index)));

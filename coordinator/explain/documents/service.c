@@ -23,7 +23,7 @@
 #include "explain/served.h"
 #include "core/capacity.h"
 #include "explain/ending.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 #include "explain/operation.h"
 #include "explain/set_choices.h"
 #include "explain/tries.h"
@@ -267,10 +267,10 @@ static json_t *duration_between(uint64_t start_ms, uint64_t end_ms) {
 /* Returns the last problem that this node, as leader, had while it carried out step `i` of the
  * service's open execution. Returns "" if there was no problem, the step has ended, or this node
  * doesn't lead. */
-static const char *step_trouble(const struct facts *facts, uint32_t service, uint32_t i) {
+static struct marked_text step_trouble(const struct facts *facts, uint32_t service, uint32_t i) {
     const struct service *s = &facts->state->services[service];
     if (!execution_is_open(&s->execution) || step_is_ended(s->execution.steps[i].phase)) {
-        return "";
+        return MARKED_EMPTY;
     }
     return facts_read_step_trouble(facts, service, i);
 }
@@ -295,7 +295,8 @@ static json_t *step_row(const struct facts *facts, uint32_t service, uint32_t i)
     document_set(row, "eid", document_text(eid));
     document_set(row, "change_id", document_text(step->change_id));
     document_set(row, "detail", document_text(DETAIL_OF(facts, service, step)));
-    document_set(row, "trouble", document_text(step_trouble(facts, service, i)));
+    document_set(row, "trouble",
+                 document_text(TEXT_OF(facts, service, step_trouble(facts, service, i))));
     document_set(row, "started_at", document_time(step->started_wall_ms));
     document_set(row, "ended_at", document_time(step->ended_wall_ms));
     document_set(row, "took_ms", duration_between(step->started_wall_ms, step->ended_wall_ms));

@@ -1,8 +1,8 @@
 /* The two JSON documents that the web page loads: one about the whole group, and one about a
  * service. See explain/page.h. They are put together from the JSON output of noctuactl's commands.
  * The HTTP port asks for no client certificate, so anybody who reaches it can read them. Therefore
- * only the keys that this file names are copied, and the facts hold no text from other systems
- * (explain/open_facts.h). */
+ * only the keys that this file names are copied, and they show no text from other systems
+ * (explain/shown_text.h). */
 #include "explain/page.h"
 
 #include <stdlib.h>
@@ -16,7 +16,6 @@
 #include "explain/documents.h"
 #include "explain/group.h"
 #include "explain/outage.h"
-#include "explain/open_facts.h"
 #include "explain/past.h"
 #include "explain/preview.h"
 #include "explain/replica_set.h"
@@ -328,18 +327,16 @@ static json_t *web_page_of_service(const struct facts *facts, uint32_t service) 
 }
 
 json_t *document_page(const struct facts *facts, const char *service, const char *shown_by) {
-    struct open_facts open;
     uint32_t service_index = state_find_service(facts->state, service);
     if (service[0] != '\0' && service_index == NONE_INDEX) {
         return NULL;
     }
-    const struct facts *shown = open_facts_init(&open, facts);
+    const struct facts shown = facts_for_http(facts);
     json_t *page =
-        service[0] == '\0' ? web_page_of_group(shown) : web_page_of_service(shown, service_index);
+        service[0] == '\0' ? web_page_of_group(&shown) : web_page_of_service(&shown, service_index);
     document_set(page, "shown_by", document_text(shown_by));
     /* A follower of 0.7.0 drops a leader's document that lacks this key. */
     document_set(page, "own_words_only", document_bool(true));
-    open_facts_finish(&open);
     return page;
 }
 

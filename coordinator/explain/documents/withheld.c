@@ -1,5 +1,5 @@
 /* The status, the events and the runs as the HTTP port serves them. That port asks for no client
- * certificate, so it shows no text from other systems (explain/open_facts.h). Of a runbook's step,
+ * certificate, so it shows no text from other systems (explain/shown_text.h). Of a runbook's step,
  * it shows a program without its arguments, and only the host of a URL. The functions are declared
  * in withheld.h and explain/page.h. */
 #include "withheld.h"
@@ -7,37 +7,23 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/advice.h"
 #include "base/json.h"
 #include "base/text.h"
 #include "explain/documents.h"
 #include "explain/page.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 #include "explain/past.h"
 #include "explain/words.h"
 
 json_t *document_status_for_http(const struct facts *facts) {
-    struct open_facts open;
-    json_t *status = document_status(open_facts_init(&open, facts));
-    open_facts_finish(&open);
-    return status;
-}
-
-/* Whether the event's detail is the question, perhaps cut, of a step `approve` of its run. */
-static bool is_question(const struct state *state, const struct event *event) {
-    const struct run *run = state_find_run(state, event->value);
-    for (uint32_t i = 0; run != NULL && i < run->step_count; i++) {
-        char question[RUN_TEXT_SIZE];
-        (void)run_step_text(run, i, question);
-        if (run->steps[i].what.kind == RUN_APPROVE && text_starts_with(question, event->detail)) {
-            return true;
-        }
-    }
-    return false;
+    const struct facts shown = facts_for_http(facts);
+    return document_status(&shown);
 }
 
 /* Returns what the port shows of the event's detail. */
-static const char *shown_detail(const struct state *state, const struct event *event,
-                                char room[REASON_SIZE]) {
+static const char *detail_for_http(const struct event *event, char room[MARKED_TEXT_SIZE]) {
+    const struct marked_text detail = marked_from(event->detail, event->detail_own_length);
     switch (event->kind) {
     /* These details are a person's reason, or words that apply has chosen. */
     case EVENT_NODES:
@@ -70,19 +56,18 @@ static const char *shown_detail(const struct state *state, const struct event *e
         return event->detail;
     case EVENT_RUN_ASKS:
     case EVENT_RUN_ENDED:
-        return is_question(state, event)
-                   ? event->detail
-                   : own_words_of_run(state, event->value, event->detail, room);
+        return shown_on_port(detail, ADVICE(runs, DIGITS_OF(event->value)), room);
     default:
-        return own_words_of_step(state, event->service, event->epoch, event->detail, room);
+        return shown_on_port(detail, ADVICE(history, event->service, DIGITS_OF(event->epoch)),
+                             room);
     }
 }
 
 json_t *document_event_for_http(const struct state *state, uint64_t number) {
     const struct event *event = past_find_event(state, number);
     struct event shown = *event;
-    char room[REASON_SIZE];
-    (void)TEXT_COPY(shown.detail, shown_detail(state, event, room));
+    char room[MARKED_TEXT_SIZE];
+    (void)TEXT_COPY(shown.detail, detail_for_http(event, room));
     return document_timed_event_as(state, &shown, number);
 }
 

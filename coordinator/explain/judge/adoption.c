@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "explain/concern.h"
 #include "explain/databases.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 #include "explain/operation.h"
 #include "explain/words.h"
 

@@ -1,6 +1,7 @@
 /* Judges and describes the backups of a service's data that a service's spec tells Noctua to watch
  * (see explain/backups.h). The leader lists their S3 buckets. */
 #include "explain/backups.h"
+#include "explain/shown_text.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -37,7 +38,12 @@ void backup_judge(const struct facts *facts, uint32_t service, uint32_t backup,
     struct backup_facts *found = &ret->found;
     *ret =
         (struct backup_verdict){.spec = spec, .found = facts_read_backup(facts, service, backup)};
-    ret->is_unread = found->trouble[0] != '\0';
+    (void)TEXT_COPY(ret->trouble, TEXT_OF(facts, service, found->trouble));
+    found->key = shown_quotation(facts, found->key);
+    if (facts->for_http) {
+        found->selector[0] = '\0'; /* it is a part of the keys */
+    }
+    ret->is_unread = !marked_is_empty(&found->trouble);
     ret->is_listed = found->read_ms != 0;
     if (ret->is_listed) {
         ret->is_late = found->count == 0 || backup_is_overdue(spec, found->made_wall_ms,
@@ -114,7 +120,7 @@ char *backup_describe(const struct backup_verdict *verdict, enum alarm alarm,
     }
     if (alarm == ALARM_BACKUP_UNREAD) {
         (void)snprintf(text, BACKUP_TEXT_SIZE, "can't list s3://%s: %.255s", spec->bucket,
-                       found->trouble);
+                       verdict->trouble);
     } else if (!verdict->is_listed) {
         (void)snprintf(text, BACKUP_TEXT_SIZE, "not listed yet");
     } else if (found->count == 0) {
@@ -190,7 +196,7 @@ static json_t *backup_row(const struct backup_verdict *verdict, const char *serv
     document_set(row, "size_bytes", has_object ? document_number(found->size_bytes) : NULL);
     document_set(row, "usual_size_bytes",
                  found->count > 1 ? document_number(found->usual_size_bytes) : NULL);
-    document_set(row, "trouble", document_text(found->trouble));
+    document_set(row, "trouble", document_text(verdict->trouble));
     document_set(row, "warning", backup_warning(verdict));
     return row;
 }

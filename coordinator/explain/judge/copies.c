@@ -12,7 +12,7 @@
 #include "base/buffer.h"
 #include "base/text.h"
 #include "core/capacity.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 #include "explain/words.h"
 
 #define COPIES_START_MS 60000 /* most copies are ready by then */
@@ -25,10 +25,15 @@
 
 /* Returns a text about scaling up this capacity: first what would hinder that (or why the copies
  * couldn't be read), and then what a person should check beforehand. Either part may be missing. */
-static json_t *copies_trouble(const struct copies_facts *copies) {
+static json_t *copies_trouble(const struct facts *facts, uint32_t service,
+                              const struct copies_facts *copies) {
     struct buffer text = {0};
-    buffer_append_text(&text, copies->words);
-    for (const char *line = copies->caution; line != NULL && *line != '\0'; line += *line == '\n') {
+    const char *cautions = copies->caution;
+    const char *withheld =
+        TEXT_OF(facts, service, marked_format("%s", cautions == NULL ? "" : cautions));
+    buffer_append_text(&text, TEXT_OF(facts, service, copies->words));
+    for (const char *line = facts->for_http ? withheld : cautions; line != NULL && *line != '\0';
+         line += *line == '\n') {
         int length = (int)strcspn(line, "\n");
         buffer_append_format(&text, "%s%.*s", text.size_bytes == 0 ? "" : "; ", length, line);
         line += length;
@@ -47,7 +52,7 @@ static json_t *capacity_region_row(const struct facts *facts, uint32_t service, 
                  copies.known && !copies.lacks_ready ? document_number(copies.ready) : NULL);
     document_set(row, "read_ms_ago",
                  document_number_if(copies.read_ms != 0, facts->now_ms - copies.read_ms));
-    document_set(row, "trouble", copies_trouble(&copies));
+    document_set(row, "trouble", copies_trouble(facts, service, &copies));
     return row;
 }
 
@@ -124,10 +129,13 @@ static bool raise_is_unmet(const struct facts *facts, uint32_t service, uint32_t
         return false;
     }
     if (is_open) {
-        (void)text_copy(why, REASON_SIZE, facts_read_step_trouble(facts, service, step_index));
+        (void)text_copy(
+            why, REASON_SIZE,
+            TEXT_OF(facts, service, facts_read_step_trouble(facts, service, step_index)));
     } else {
         (void)text_copy(why, REASON_SIZE,
-                        step != NULL ? DETAIL_OF(facts, service, step) : copies.words);
+                        step != NULL ? DETAIL_OF(facts, service, step)
+                                     : TEXT_OF(facts, service, copies.words));
     }
     return true;
 }
@@ -155,7 +163,8 @@ static bool raise_was_set_back(const struct facts *facts, uint32_t service, uint
     (void)snprintf(why, REASON_SIZE,
                    "%.60s has set the number back to %" PRIu32 " of %" PRIu32
                    ", and Noctua doesn't raise it again",
-                   copies.manager == NULL ? "somebody" : copies.manager, copies.asked, wanted);
+                   copies.manager == NULL ? "somebody" : shown_quotation(facts, copies.manager),
+                   copies.asked, wanted);
     return true;
 }
 

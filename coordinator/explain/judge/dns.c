@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "explain/group.h"
 #include "explain/preview.h"
+#include "explain/shown_text.h"
 #include "explain/strayed.h"
 #include "explain/words.h"
 
@@ -50,12 +51,12 @@ json_t *dns_describe_answers(const struct facts *facts, uint32_t service) {
     case ANSWERS_NOT_YET:
         return document_text("not verified yet");
     case ANSWERS_RIGHT:
-        return document_text(answers.words);
+        return document_text(TEXT_OF(facts, service, answers.words));
     case ANSWERS_ELSEWHERE:
-        return document_format("%s, but %s is active", answers.words,
+        return document_format("%s, but %s is active", TEXT_OF(facts, service, answers.words),
                                region_name(state, state->services[service].active));
     default:
-        return document_format("not verified: %s", answers.words);
+        return document_format("not verified: %s", TEXT_OF(facts, service, answers.words));
     }
 }
 
@@ -143,7 +144,8 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
         document_append(warnings,
                         document_format("Route 53 sends no users to %s while another region's "
                                         "record set is healthy. %s.",
-                                        region_name(facts->state, preview->to), check->words));
+                                        region_name(facts->state, preview->to),
+                                        TEXT_OF(facts, preview->service, check->words)));
     }
     for (uint32_t z = 0; z < spec->zone_count; z++) {
         struct target_facts target = facts_read_target(facts, preview->service, spec->zones[z].id);
@@ -162,9 +164,10 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
                     target_kinds[spec_zone_kind(&spec->zones[z])].provider,
                     use == LATCH_FAULTY ? ", or the faulty latch works again" : "");
             }
-            document_append(warnings,
-                            document_format("The records in zone %s can't be changed now (%s). %s",
-                                            spec->zones[z].id, target.words, effect));
+            document_append(
+                warnings, document_format("The records in zone %s can't be changed now (%s). %s",
+                                          spec->zones[z].id,
+                                          TEXT_OF(facts, preview->service, target.words), effect));
         }
     }
 }

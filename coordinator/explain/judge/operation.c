@@ -10,6 +10,7 @@
 #include "core/pending.h"
 #include "explain/concern.h"
 #include "explain/preview.h"
+#include "explain/shown_text.h"
 #include "explain/words.h"
 
 const char *operation_noun(enum execution_kind kind) {
@@ -26,7 +27,7 @@ const char *operation_noun(enum execution_kind kind) {
 bool operation_say_trouble(const struct facts *facts, uint32_t service, uint32_t step,
                            char text[CONCERN_TEXT_SIZE]) {
     assert(step < ARRAY_LENGTH(facts->state->services[service].execution.steps));
-    const char *trouble = facts_read_step_trouble(facts, service, step);
+    const char *trouble = TEXT_OF(facts, service, facts_read_step_trouble(facts, service, step));
     size_t length = strlen(trouble);
     if (length == 0) {
         return false;

@@ -7,6 +7,7 @@
 
 #include "core/errors.h"
 #include "explain/concern.h"
+#include "explain/shown_text.h"
 #include "explain/words.h"
 
 json_t *served_document(const struct facts *facts, uint32_t service) {
@@ -30,7 +31,8 @@ json_t *served_document(const struct facts *facts, uint32_t service) {
                                             : results[served.result].opening;
     json_t *object = json_object();
     document_set(object, "result", document_text(results[served.result].word));
-    document_set(object, "text", document_format("%s%s.", opening, served.words));
+    document_set(object, "text",
+                 document_format("%s%s.", opening, TEXT_OF(facts, service, served.words)));
     document_set(object, "age_ms",
                  served.asked_ms == 0 ? NULL : document_number(facts->now_ms - served.asked_ms));
     return object;
@@ -48,7 +50,7 @@ bool concern_not_served(const struct facts *facts, uint32_t service, struct conc
     }
     /* In a region with errors, the URL fails for the same reason, and `ready` can't help. */
     concern->hidden = errors_are_seen(facts->state, service, s->active);
-    concern_say(concern->text, "%s", served.words);
+    concern_say(concern->text, "%s", TEXT_OF(facts, service, served.words));
     concern_advise(concern, ADVICE(ready, s->name));
     return true;
 }

@@ -11,7 +11,7 @@
 #include "explain/strayed.h"
 #include "explain/words.h"
 #include "explain/ending.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 
 #define BY_HAND ". Correct that first, in %s or in the spec"
 
@@ -77,7 +77,7 @@ static void advise_adopt_or_repair(const struct facts *facts, uint32_t service, 
 
 void concern_advise_on_target(const struct facts *facts, uint32_t service,
                               const struct target_facts *target, struct concern *concern) {
-    concern_say(concern->text, "%s", target->words);
+    concern_say(concern->text, "%s", TEXT_OF(facts, service, target->words));
     if (target->is_newer) {
         concern_advise(concern,
                        ADVICE(adopt, facts->state->services[service].name, target->points_to));
@@ -100,14 +100,14 @@ static enum step_cause cause_of_refusal(const struct step *step) {
     if (step->cause != STEP_CAUSE_UNRECORDED) {
         return step->cause;
     }
-    if (text_starts_with(step->detail, "there is no fence ")) {
+    const char *detail = step->detail.whole;
+    if (text_starts_with(detail, "there is no fence ")) {
         return STEP_CAUSE_NO_FENCE;
     }
-    if (strstr(step->detail, "fence") != NULL) {
+    if (strstr(detail, "fence") != NULL) {
         return STEP_CAUSE_WRONG_FENCE;
     }
-    return strstr(step->detail, "NoSuchHostedZone") != NULL ? STEP_CAUSE_NO_TARGET
-                                                            : STEP_CAUSE_OTHER;
+    return strstr(detail, "NoSuchHostedZone") != NULL ? STEP_CAUSE_NO_TARGET : STEP_CAUSE_OTHER;
 }
 
 void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
@@ -149,7 +149,7 @@ void concern_advise_on_failed_step(const struct facts *facts, uint32_t service,
         concern_say(concern->text, ": there is no fence %s",
                     step->zone == TARGET_NUMBER_OF_SET ? "in the replica set's tags"
                                                        : zone->fence_name);
-    } else if (step->detail[0] != '\0') {
+    } else if (!marked_is_empty(&step->detail)) {
         concern_say(concern->text, ": %s", DETAIL_OF(facts, service, step));
     }
     enum target_kind kind = spec_target_kind(spec, step->zone);

@@ -5,7 +5,7 @@
 
 #include "base/text.h"
 #include "core/tries.h"
-#include "explain/open_facts.h"
+#include "explain/shown_text.h"
 #include "explain/words.h"
 
 void tries_say_missing_keys(const struct spec_service *spec, char why[CONCERN_TEXT_SIZE]) {
@@ -21,17 +21,16 @@ void tries_say_missing_keys(const struct spec_service *spec, char why[CONCERN_TE
     concern_say(why, "%s has no `capacity` that a try could raise", spec->name);
 }
 
-void tries_say_record(const struct facts *facts, const struct try_record *record,
+void tries_say_record(const struct facts *facts, uint32_t service, const struct try_record *record,
                       char text[CONCERN_TEXT_SIZE]) {
     char at[CLOCK_TEXT_SIZE];
     (void)clock_format_utc(record->wall_ms, at);
     if (record->is_of_move) {
         concern_say(text, "a move started all copies in %s on %.10s", record->region, at);
     } else if (record->has_failed) {
-        /* The detail may quote the platform, and the HTTP port shows only Noctua's own words. */
-        concern_say(text, "the try of %s failed on %.10s%s%s", record->region, at,
-                    facts->for_http ? "" : ": ", facts->for_http ? "" : record->detail);
-        if (text_ends_with(record->detail, " ready")) {
+        const char *detail = TEXT_OF(facts, service, record->detail);
+        concern_say(text, "the try of %s failed on %.10s: %s", record->region, at, detail);
+        if (text_ends_with(detail, " ready")) {
             concern_say(text, " (see the platform's events)");
         }
     } else if (record->start_ms == 0) {
@@ -51,7 +50,7 @@ json_t *document_tries(const struct facts *facts, uint32_t service) {
         const struct try_record *record = &s->tries[i];
         char text[CONCERN_TEXT_SIZE] = "";
         json_t *row = json_object();
-        tries_say_record(facts, record, text);
+        tries_say_record(facts, service, record, text);
         document_set(row, "region", document_text(record->region));
         document_set(row, "epoch", document_number(record->epoch));
         document_set(row, "result",

@@ -11,6 +11,7 @@
 #include "core/capacity.h"
 #include "core/policy.h"
 #include "explain/copies.h"
+#include "explain/shown_text.h"
 #include "explain/words.h"
 #include "rows.h"
 
@@ -29,15 +30,15 @@ static void add_peak(struct ready *ready, uint32_t capacity, const char *what) {
         return;
     }
     if (peak == 0) {
-        ready_warn(ready, what, "the peak",
-                   "the peak in %s was never recorded, so a move would ask for only %" PRIu32
-                   "%s%s",
-                   active, capacity_wanted(state, ready->service, capacity),
-                   copies.known ? "" : ": ", copies.known ? "" : copies.words);
+        ready_warn(
+            ready, what, "the peak",
+            "the peak in %s was never recorded, so a move would ask for only %" PRIu32 "%s%s",
+            active, capacity_wanted(state, ready->service, capacity), copies.known ? "" : ": ",
+            copies.known ? "" : TEXT_OF(ready->facts, ready->service, copies.words));
     } else {
         ready_warn(ready, what, "the peak",
                    "the peak of %" PRIu32 " may be out of date, as %s can't be read: %s", peak,
-                   active, copies.words);
+                   active, TEXT_OF(ready->facts, ready->service, copies.words));
     }
 }
 
@@ -108,7 +109,7 @@ static bool would_stay_empty(const struct ready *ready, uint32_t capacity) {
     const struct spec_capacity *spec = &state->spec.services[ready->service].capacity[capacity];
     struct copies_facts copies = facts_read_copies(ready->facts, ready->service, capacity, to);
     return capacity_is_cold(state, ready->service, to) && spec->has_standby && spec->standby == 0 &&
-           copies.read_ms != 0 && copies.ready == 0 && copies.words[0] != '\0';
+           copies.read_ms != 0 && copies.ready == 0 && !marked_is_empty(&copies.words);
 }
 
 /* Adds the row that says how many copies users would find in the destination, such as "has 3 of
@@ -130,10 +131,12 @@ static void add_copies(struct ready *ready, uint32_t capacity, const char *what)
         (void)snprintf(age, sizeof age, " (read %s ago)", DURATION_OF(age_ms));
     }
     if (!copies.known) {
-        value = document_format("not known in %s: %s", name, copies.words);
-    } else if (copies.words[0] != '\0') {
-        value = document_format("%s has %s of the %" PRIu32 " copies that it needs%s: %s", name,
-                                count, wanted, age, copies.words);
+        value = document_format("not known in %s: %s", name,
+                                TEXT_OF(ready->facts, ready->service, copies.words));
+    } else if (!marked_is_empty(&copies.words)) {
+        value =
+            document_format("%s has %s of the %" PRIu32 " copies that it needs%s: %s", name, count,
+                            wanted, age, TEXT_OF(ready->facts, ready->service, copies.words));
     } else if (copies.ready >= wanted) {
         value = document_format("%s ready in %s%s", count, name, age);
     } else {
@@ -143,7 +146,7 @@ static void add_copies(struct ready *ready, uint32_t capacity, const char *what)
             name, count, wanted, age, DURATION_OF(spec->ready_within_ms),
             capacity_enough(spec, wanted));
     }
-    bool would_be_enough = copies.known && copies.words[0] == '\0';
+    bool would_be_enough = copies.known && marked_is_empty(&copies.words);
     ready_add(ready, what, value, DIGITS_OF(wanted),
               would_stay_empty(ready, capacity) ? READY_FAIL : ready_warn_unless(would_be_enough));
 }
@@ -169,7 +172,7 @@ static void add_unready_standby(struct ready *ready, uint32_t capacity, const ch
     struct copies_facts copies = facts_read_copies(ready->facts, ready->service, capacity, to);
     bool is_tried = ready->facts->state->services[ready->service].lowering.region[0] != '\0';
     if (copies.known && !copies.lacks_ready && copies.asked > 0 && copies.ready == 0 &&
-        copies.words[0] == '\0' && !is_tried) {
+        marked_is_empty(&copies.words) && !is_tried) {
         ready_warn(ready, what, "no obstacle",
                    "in %s, none of %" PRIu32 " copies is ready, and a move would wait for them. "
                    "Check that they start, and that their probes don't depend on /active or /lease",

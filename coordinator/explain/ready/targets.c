@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "explain/dns.h"
 #include "explain/group.h"
+#include "explain/shown_text.h"
 #include "explain/target_advice.h"
 #include "explain/words.h"
 #include "rows.h"
@@ -241,7 +242,8 @@ static void add_record_health(struct ready *ready, const struct set_checks *chec
                                            : "";
     ready_add(ready, "record health",
               document_format("%s, %s, read %s ago%s", region_name(facts->state, region),
-                              check->words, DURATION_OF(facts->now_ms - checks->read_ms), meaning),
+                              TEXT_OF(facts, ready->service, check->words),
+                              DURATION_OF(facts->now_ms - checks->read_ms), meaning),
               "passes", ready_warn_unless(!fails && check->result != SET_CHECK_UNREAD));
 }
 

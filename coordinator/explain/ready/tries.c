@@ -41,7 +41,7 @@ void ready_add_try(struct ready *ready) {
     if (record == NULL) {
         concern_say(text, "%s is a cold standby, and hasn't been tried", region);
     } else {
-        tries_say_record(facts, record, text);
+        tries_say_record(facts, ready->service, record, text);
         bool is_old = facts->wall_ms > record->wall_ms + TRY_COUNTS_MS;
         result = record->has_failed ? (is_cold ? READY_FAIL : READY_WARNING)
                                     : ready_warn_unless(!is_cold || !is_old);

@@ -3,6 +3,5 @@ explain_words_sources = files(
   'gates.c',
   'json.c',
   'memory.c',
-  'own_words.c',
   'text.c',
 )

@@ -7,9 +7,11 @@ import http.server
 import json
 import threading
 
+import mongod
 import noctua
 import pytest
 from conftest import running_group
+from moving_set import FIVE, knows_all, section
 from noctua import wait_until
 
 EAST, WEST = noctua.REGIONS[:2]
@@ -216,7 +218,30 @@ def test_no_secret_anywhere_and_no_outside_text_on_the_port(tmp_path, world, out
             node.kill()
         group.start()
         wait_for_command(group, "status shop", "keys")
-        wait_for_port(group, refusal, "credential_process ...: it ended with status 3 [see noctuactl status shop]")
+        wait_for_port(group, refusal, "credential_process /bin/sh: it ended with status 3 [see noctuactl status shop]")
         assert_clean(group.ctl("status", "shop", check=False).stdout, "status")
         for node in group.nodes.values():
             assert_clean(node.process.text(), f"the log of {node.name}")
+
+
+@pytest.mark.slow
+def test_no_text_of_a_replica_set_on_the_port(group, tmp_path):
+    refusal = "not authorized on admin"
+    with mongod.running(tmp_path / "set", "world-4.4", FIVE) as replica_set:
+        for member in replica_set.members:
+            member.do(denied="replSetReconfig")
+        group.wait_for_level()
+        group.apply_spec(extra=section(replica_set))
+        wait_until(lambda: knows_all(group), 40, "the set is known")
+        group.ctl("adopt", "nocturnal", "--yes", "--wait", "1", check=False)
+        wait_until(lambda: refusal in json.dumps(group.ask("status", "nocturnal")), 30, "noctuactl shows the refusal")
+        hosts = [f"{member.host} [see noctuactl status nocturnal]" for member in replica_set.members]
+
+        def names_member(node):
+            texts = {path: node.get(path)[1] for path in PATHS}
+            for path, text in texts.items():
+                assert_clean(text, f"{path} of {node.name}", refusal)
+            return any(host in text for host in hosts for text in texts.values())
+
+        for node in group.nodes.values():
+            wait_until(lambda n=node: names_member(n), 30, "the port names the member that refuses")

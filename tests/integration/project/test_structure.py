@@ -247,19 +247,18 @@ def test_the_web_page_names_every_kind_of_step():
 
 
 def test_stored_messages_are_read_through_the_ports_filter():
-    """The state and the nodes' reports are too large to copy for the HTTP port, but their messages may quote other
-    systems (explain/open_facts.h). So each read of such a message is counted here. The first three files are the
-    filter, and the port shows nothing that the others make of a message. ending.c reads a move's `cause`,
-    which is a number of core/reasons.def."""
-    allowed = {"open_facts.c": 4, "withheld.c": 6, "history.c": 9, "explain.c": 2,
-               "target_advice.c": 4, "reach.c": 3, "report.c": 2, "programs.c": 1, "group.c": 3, "ending.c": 1,
-               "nodes.c": 1, "tries.c": 2}
+    """A marked text may quote another system, and so may some plain strings of the state and of the nodes' reports.
+    So each read of such characters is counted here. The first two files are the port's filter (explain/shown_text.h),
+    and the port shows nothing that the others make of them. runs.c and tries.c pass a marked text to that filter.
+    ending.c reads a move's `cause`, which is a number of core/reasons.def."""
+    allowed = {"shown_text.c": 8, "withheld.c": 3, "history.c": 9, "explain.c": 2, "target_advice.c": 4, "reach.c": 3,
+               "report.c": 2, "programs.c": 1, "group.c": 3, "ending.c": 1, "nodes.c": 1, "runs.c": 1, "tries.c": 1}
     found = collections.Counter()
     for path in (p for module in ("explain", "endpoints") for p in (noctua.ROOT / "coordinator" / module).rglob("*.c")):
         code = re.sub(r"/\*.*?\*/", "", path.read_text(), flags=re.S)
         found[path.name] += len(re.findall(
-            r"(?:->|\.)(?:detail|cause|held_error|unserved|certificate_trouble)\b(?!\[0\]| [!=]=)", code))
-    assert +found == allowed, "use DETAIL_OF or DETAIL_OF_RUN"
+            r"(?:->|\.)(?:whole|detail|cause|held_error|unserved|certificate_trouble)\b(?!\[0\]| [!=]=)", code))
+    assert +found == allowed, "use TEXT_OF or DETAIL_OF"
     headers = "".join(path.read_text() for path in (noctua.ROOT / "coordinator/core/include/core").glob("*.h"))
     members = set(re.findall(r"^    char (?:.*, )?(\w+)\[REASON_SIZE\];", headers, re.M))
     # `words` is only in the leader's readings, `reason` is a person's, and `plan` holds the names of steps.
@@ -267,26 +266,21 @@ def test_stored_messages_are_read_through_the_ports_filter():
                        "certificate_trouble"}, "count the new one"
 
 
-def test_the_product_still_writes_the_phrases_that_the_port_shows():
-    """The port withholds a reworded message, and an operator then misses its cause. So all words of each phrase must
-    be in the product's strings, and a phrase must not have gained other words in front."""
-    def strings(text):
-        found = re.findall(r'''/\*.*?\*/|'(?:[^'\\]|\\.)'|((?:"(?:[^"\\\n]|\\.)*"\s*)+)''', text, re.S)
-        return [re.sub(r'"\s+"', "", string.strip())[1:-1] for string in found if string]
+def test_a_marked_text_is_changed_only_as_a_whole():
+    """After a write into its characters, the old length of our own words would count for the new text."""
+    written = re.compile(r"(?:TEXT_COPY|TEXT_APPEND|text_copy|text_append|text_make_line|snprintf|memcpy|strcpy)"
+                         r"\(\s*[^,;()]*(?:\.|->)whole\b|(?:\.|->)whole\[[^]]*\] = ")
+    paths = [path for path in (noctua.ROOT / "coordinator").rglob("*.c") if written.search(path.read_text())]
+    assert [path.name for path in paths] == ["marked_text.c"]
 
-    def is_written(phrase):
-        first, *others = (words.strip(" :,;()") for words in re.split(r"[#~!@&*^]", phrase))
-        start = r"(?:^|%[-.*\d]*\w+|[:;])[ :,;()]*"
-        return all(words in source for words in others) and re.search(start + re.escape(first), source, re.M)
 
-    source = "\n".join(s for path in (noctua.ROOT / "coordinator").rglob("*.[ch]") for s in strings(path.read_text()))
-    table = (noctua.ROOT / "coordinator/explain/words/own_words.def").read_text()
-    phrases = strings(table.split("/* How libcurl")[0])
-    assert len(phrases) > 100 and [phrase for phrase in phrases if not is_written(phrase)] == []
-
+def test_libcurl_still_begins_its_messages_as_the_port_expects():
+    """The port withholds a reworded message, and an operator then misses its cause."""
     libraries = subprocess.run(["ldd", noctua.NOCTUAD], capture_output=True, text=True, check=True).stdout
     libcurl = Path(re.search(r"libcurl\S* => (\S+)", libraries)[1]).read_bytes().decode("latin-1")
-    always, _, sometimes = table.split("/* How libcurl")[1].partition("/* Each version of libcurl")
-    for phrase in strings(f"/*{always}"):
+    table = re.search(r"curl_beginnings\[\] = \{(.*?)\};", (noctua.ROOT / "coordinator/http/client.c").read_text(), re.S)
+    always, sometimes = (re.findall(r'"(.*)"', part) for part in table[1].split("/* Each version of libcurl"))
+    assert len(always) > 5
+    for phrase in always:
         assert phrase in libcurl or f"%s {phrase.partition(' ')[2]} after" in libcurl, phrase
-    assert any(phrase in libcurl for phrase in strings(f"/*{sometimes}"))
+    assert any(phrase in libcurl for phrase in sometimes)

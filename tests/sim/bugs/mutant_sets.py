@@ -110,8 +110,8 @@ SET_MUTANTS = {
     "readmit-burn-refused": Mutant(
         "what stands against a readmission stands against its burn as well",
         ["liveness (16, 22)"],
-        replace("after_scan_to_send", "} else if (op->has_states && reading.obstacle[0]",
-                "} else if (reading.obstacle[0]"),
+        replace("after_scan_to_send", "} else if (op->has_states && !marked_is_empty(",
+                "} else if (!marked_is_empty("),
         options=("--staged", "readmitted-dies", "--with", "steer-config"),
     ),
     "readmit-early": Mutant(

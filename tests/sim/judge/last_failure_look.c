@@ -87,7 +87,7 @@ static void name_open_step(const struct facts *facts, uint32_t s, struct standin
     for (uint32_t i = 0; execution_is_open(execution) && i < execution->step_count; i++) {
         if (!step_is_ended(execution->steps[i].phase)) {
             (void)TEXT_COPY(ret->step, execution->steps[i].name);
-            (void)TEXT_COPY(ret->trouble, facts_read_step_trouble(facts, s, i));
+            (void)TEXT_COPY(ret->trouble, facts_read_step_trouble(facts, s, i).whole);
             return;
         }
     }

@@ -17,6 +17,7 @@
  *   runs.c, slots.c  runs of runbooks, and their schedules
  *   group.c        the log, leaders, answers to people
  *   words.c        what people are told of a move that is held
+ *   port.c         what the HTTP port shows of the status
  *   votes.c        what nodes answer who are asked for their vote
  *   endpoints.c, lease.c  what those who poll were told */
 #ifndef SIM_JUDGE_PRIVATE_H

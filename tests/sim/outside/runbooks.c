@@ -254,7 +254,7 @@ struct telling {
 static void finish_telling(void *context) {
     struct telling telling = *(struct telling *)context;
     free(context);
-    telling.on_told(telling.context, "1 of 1 told");
+    telling.on_told(telling.context, marked_format("1 of 1 told"));
 }
 
 /* Some receivers take their time. */

@@ -395,7 +395,7 @@ static void perhaps_empty(const struct look *look) {
     const struct execution *execution = &look->service->execution;
     const struct step *step = &execution->steps[0];
     if (execution->kind == EXECUTION_READMIT && step->phase == STEP_REFUSED &&
-        strstr(step->detail, "Empty its data directory") != NULL &&
+        strstr(step->detail.whole, "Empty its data directory") != NULL &&
         look->recovery->emptied_epoch != execution->epoch) {
         look->recovery->emptied_epoch = execution->epoch;
         set_empty(look->node->sim->set, execution->mongo.readmit);

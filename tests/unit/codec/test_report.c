@@ -151,7 +151,8 @@ TEST(the_largest_report_fits) {
     report->region_count = REGION_MAX;
     report->program_count = REPORT_PROGRAM_MAX;
     for (uint32_t p = 0; p < REPORT_PROGRAM_MAX; p++) {
-        memset(report->programs[p].detail, 'x', REASON_SIZE - 1);
+        memset(report->programs[p].detail.whole, 'x', REASON_SIZE - 1);
+        report->programs[p].detail.own_length = REASON_SIZE - 1;
     }
     memset(report->certificate_trouble, 'x', REASON_SIZE - 1);
     report->program_fault_count = REPORT_PROGRAM_FAULT_MAX;

@@ -410,7 +410,7 @@ TEST(test_a_readmission_that_gets_nowhere, ADOPTED) {
     reading.obstacle = NULL; /* somebody has mended it */
     assert_int_equal(step_after_read(group->state, 0, 0, &reading, &why), ACTION_ATTEMPT);
     struct command_step closing = {.step = 0};
-    (void)TEXT_COPY(closing.detail, words);
+    closing.detail = marked_format("%s", words);
     assert_int_equal(group_step(group, COMMAND_CLOSING, &closing), CORE_OK);
     assert_int_equal(step_after_read(group->state, 0, 0, &reading, &why), ACTION_BURN);
     struct command_step refused = {.step = 0, .outcome = STEP_REFUSED};

@@ -229,7 +229,7 @@ TEST(test_a_silent_node_is_declared_dead, RESTORE_TEST) {
     assert_int_equal(run->steps[FETCH].retries, 1);
     assert_int_equal(give(group, run, 1, 1), CORE_OK);
     assert_int_equal(choose(group, run, CHOICE_SKIP, 1), CORE_OK);
-    assert_string_equal(run->steps[FETCH].detail, "its node was declared dead");
+    assert_string_equal(run->steps[FETCH].detail.whole, "its node was declared dead");
     assert_int_equal(give(group, run, 1, 1), CORE_OK);
     assert_int_equal(end_as(group, run, RUN_STEP_UNKNOWN), CORE_OK);
     assert_non_null(run_silent_node(group->state, run));
@@ -344,12 +344,4 @@ TEST(test_another_person_approves, RESTORE_TEST) {
     run->scheduled = false;
     (void)TEXT_COPY(run->actor, "bob");
     assert_int_equal(choose(group, run, CHOICE_APPROVE, 0), CORE_OK);
-}
-
-TEST(test_the_output_follows_the_own_words) {
-    char detail[REASON_SIZE];
-    run_detail_write(detail, "ended with status 3", "no space");
-    assert_string_equal(detail, "ended with status 3: no space"); /* as released */
-    run_detail_write(detail, "running", "");
-    assert_string_equal(detail, "running");
 }

@@ -52,6 +52,20 @@ static struct run *start_scaling(struct group *group) {
     return run;
 }
 
+static const struct event *last_event(const struct state *state) {
+    return &state->events[(state->event_count - 1) % EVENT_MAX];
+}
+
+TEST(test_a_question_and_its_answer_are_own_words, RUNS) {
+    struct group *group = *state;
+    assert_int_equal(start(group), CORE_OK);
+    assert_int_equal(tell(group, RUN_STEP_STARTED), CORE_OK);
+    assert_string_equal(last_event(group->state)->detail, "Now?");
+    assert_int_equal(last_event(group->state)->detail_own_length, strlen("Now?"));
+    assert_int_equal(choose(group, CHOICE_APPROVE), CORE_OK);
+    assert_int_equal(find_last(group)->steps[ASK].detail.own_length, strlen("alice"));
+}
+
 TEST(test_a_run_goes_through, RUNS) {
     struct group *group = *state;
     assert_int_equal(start(group), CORE_OK);
@@ -62,7 +76,7 @@ TEST(test_a_run_goes_through, RUNS) {
     assert_true(run_waits_for_person(run));
     assert_int_equal(tell(group, RUN_STEP_DONE), CORE_PHASE); /* no leader approves */
     assert_int_equal(choose(group, CHOICE_APPROVE), CORE_OK);
-    assert_string_equal(run->steps[ASK].detail, "alice");
+    assert_string_equal(run->steps[ASK].detail.whole, "alice");
     assert_false(run_waits_for_person(run));
     assert_int_equal(tell(group, RUN_STEP_STARTED), CORE_OK);
     assert_string_equal(run->steps[SCALE].region, "us-east-1");
@@ -175,7 +189,7 @@ TEST(test_a_run_keeps_its_steps_and_targets, RUNS) {
     assert_int_equal(run->phase, RUN_OPEN);
     assert_int_equal(change(group, change_app), CORE_OK);
     assert_int_equal(run->phase, RUN_STOPPED);
-    assert_string_equal(run->steps[SCALE].detail, "the spec changed");
+    assert_string_equal(run->steps[SCALE].detail.whole, "the spec changed");
 }
 
 TEST(test_a_choice_about_an_earlier_step_is_refused, RUNS) {
@@ -278,11 +292,11 @@ TEST(test_a_step_that_is_too_late_asks, RUNS) {
 TEST(test_why_a_step_failed_stays, RUNS) {
     struct group *group = *state;
     struct run *run = start_scaling(group);
-    (void)TEXT_COPY(run->steps[SCALE].detail, "no room");
+    run->steps[SCALE].detail = marked_format("no room");
     assert_int_equal(tell(group, RUN_STEP_FAILED), CORE_OK);
     assert_int_equal(choose(group, CHOICE_SKIP), CORE_OK);
     assert_int_equal(run->steps[SCALE].phase, RUN_STEP_SKIPPED);
-    assert_string_equal(run->steps[SCALE].detail, "no room");
+    assert_string_equal(run->steps[SCALE].detail.whole, "no room");
 }
 
 /* Whatever `on_failure` says: nobody knows whether it may be done again. */
@@ -410,7 +424,7 @@ TEST(test_a_drill_goes_there_and_back, DRILL) {
     group_carry_out(group);
     assert_int_equal(run->step, PAUSE);
     assert_int_equal(run->phase, RUN_OPEN);
-    assert_string_equal(run->steps[AWAY].detail, "done");
+    assert_string_equal(run->steps[AWAY].detail.whole, "done");
     assert_int_equal(tell(group, RUN_STEP_STARTED), CORE_OK);
     assert_int_equal(tell(group, RUN_STEP_DONE), CORE_OK);
     assert_int_equal(begin_move(group, "us-east-1", EXECUTION_FAILOVER), CORE_OK);
@@ -426,7 +440,7 @@ TEST(test_a_move_that_ends_otherwise_asks, DRILL) {
     assert_int_equal(begin_move(group, "us-west-2", EXECUTION_SWITCHOVER), CORE_OK);
     assert_int_equal(group_choice(group, COMMAND_CANCEL, ""), CORE_OK);
     assert_int_equal(run->phase, RUN_ASKS);
-    assert_string_equal(run->steps[AWAY].detail,
+    assert_string_equal(run->steps[AWAY].detail.whole,
                         execution_result_text(group_execution(group)->result));
     assert_int_equal(choose(group, CHOICE_RETRY), CORE_OK);
     assert_int_equal(tell(group, RUN_STEP_FAILED), CORE_OK); /* it may not begin */
@@ -478,7 +492,7 @@ TEST(test_a_run_that_gave_way_has_not_failed) {
     static struct run run = {.step_count = 2};
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         run.scheduled = rows[i].scheduled;
-        (void)TEXT_COPY(run.steps[0].detail, rows[i].why);
+        run.steps[0].detail = marked_format("%s", rows[i].why);
         assert_int_equal(run_gave_way(&run), rows[i].gave_way);
     }
 }

@@ -56,20 +56,22 @@ static void on_look(void *context, const struct error *error, const struct capac
         return;
     }
     const struct driver_copies *copies = &seen->copies;
-    answer(id, json_pack("{s:b,s:s,s:i,s:i,s:o,s:b,s:s,s:s,s:b,s:b,s:s,s:s}", "holds", seen->holds,
-                         "words", seen->words, "asked", (int)copies->asked, "ready",
-                         (int)copies->ready, "floor",
-                         copies->floor == NONE_INDEX ? json_null() : json_integer(copies->floor),
-                         "is_stuck", copies->is_stuck, "against", copies->obstacle, "manager",
-                         copies->manager, "needs_waking", seen->needs_waking, "is_undone",
-                         seen->is_undone, "warning", seen->warning, "caution", seen->caution));
+    answer(id,
+           json_pack("{s:b,s:s,s:i,s:i,s:o,s:b,s:s,s:s,s:b,s:b,s:s,s:s}", "holds", seen->holds,
+                     "words", seen->words.whole, "asked", (int)copies->asked, "ready",
+                     (int)copies->ready, "floor",
+                     copies->floor == NONE_INDEX ? json_null() : json_integer(copies->floor),
+                     "is_stuck", copies->is_stuck, "against", copies->obstacle.whole, "manager",
+                     copies->manager, "needs_waking", seen->needs_waking, "is_undone",
+                     seen->is_undone, "warning", seen->warning.whole, "caution", seen->caution));
 }
 
 static void on_sent(void *context, const struct driver_sent *sent) {
     static const char *const reply_names[] = {"ACCEPTED", "REFUSED", "UNKNOWN", "NOT_SENT"};
     answer((json_int_t)(intptr_t)context,
            json_pack("{s:s,s:b,s:b,s:s}", "reply", reply_names[sent->reply], "retry_later",
-                     sent->retry_later, "for_good", sent->for_good, "message", sent->message));
+                     sent->retry_later, "for_good", sent->for_good, "message",
+                     sent->message.whole));
 }
 
 static enum capacity_aim aim_of(const json_t *command) {

@@ -116,7 +116,7 @@ static void on_read(void *context, const struct error *error,
            json_pack("{s:s,s:o,s:s,s:o,s:s,s:s,s:o}", "sync", sync_names[reading->sync], "fence",
                      reading->fence_present ? json_string(reading->fence) : json_null(),
                      "fence_form", reading->fence_form, "state", dump_blob(&reading->state),
-                     "summary", reading->summary, "against", reading->obstacle, "listing",
+                     "summary", reading->summary, "against", reading->obstacle.whole, "listing",
                      dump_listing(reading->zone.listing)));
 }
 
@@ -125,7 +125,7 @@ static void on_sent(void *context, const struct driver_sent *sent) {
     answer((json_int_t)(intptr_t)context,
            json_pack("{s:s,s:s,s:b,s:b,s:s}", "reply", reply_names[sent->reply], "change_id",
                      sent->change_id, "retry_later", sent->retry_later, "for_good", sent->for_good,
-                     "message", sent->message));
+                     "message", sent->message.whole));
 }
 
 static void on_tested(void *context, const struct error *error, const char *denial) {
@@ -143,7 +143,7 @@ static void do_servers(const struct zone_target *target, json_int_t id) {
         json_array_append_new(
             known, json_pack("[s,s]", servers->told.items[i].name, servers->told.items[i].address));
     }
-    answer(id, json_pack("{s:o,s:s}", "servers", known, "trouble", servers->trouble));
+    answer(id, json_pack("{s:o,s:s}", "servers", known, "trouble", servers->trouble.whole));
 }
 
 static void do_send(const json_t *command, const struct zone_target *target, void *context) {

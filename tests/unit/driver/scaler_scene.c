@@ -129,8 +129,8 @@ void expect_obstacle(const char *words, bool is_stuck) {
     const struct driver_copies *copies = &scene.seen.copies;
     look(CAPACITY_RAISED);
     assert_true(scene.has_seen);
-    if (strstr(copies->obstacle, words) == NULL || copies->is_stuck != is_stuck ||
-        (words[0] == '\0' && copies->obstacle[0] != '\0')) {
+    if (strstr(copies->obstacle.whole, words) == NULL || copies->is_stuck != is_stuck ||
+        (words[0] == '\0' && copies->obstacle.whole[0] != '\0')) {
         fail_msg("'%s', stuck %d; wanted '%s', %d", copies->obstacle, copies->is_stuck, words,
                  is_stuck);
     }

@@ -134,11 +134,11 @@ TEST(a_group_foresees_a_raise, begin_group, end) {
     scene.target.rehearses = true;
     play_group(GROUP("0", "0", "4", SUSPENDED("Launch")), "");
     look(CAPACITY_RAISED);
-    assert_non_null(strstr(scene.seen.warning, "Launch is suspended"));
+    assert_non_null(strstr(scene.seen.warning.whole, "Launch is suspended"));
     assert_non_null(strstr(scene.seen.caution, "the maximum is 4"));
     play_group(GROUP("0", "0", "6", SUSPENDED("AddToLoadBalancer")), "");
     look(CAPACITY_RAISED);
-    assert_string_equal(scene.seen.warning, "");
+    assert_string_equal(scene.seen.warning.whole, "");
     assert_non_null(strstr(scene.seen.caution, "would get no traffic"));
 }
 
@@ -155,7 +155,7 @@ TEST(lifecycle_hooks_need_no_permission, begin_group, end) {
     look(CAPACITY_RAISED);
     assert_int_equal(scene.seen.copies.ready, 1);
     assert_non_null(strstr(scene.seen.caution, "or allow autoscaling:DescribeLifecycleHooks"));
-    assert_true(scene.seen.warning[0] == '\0' && !scene.seen.lacks_rights);
+    assert_true(scene.seen.warning.whole[0] == '\0' && !scene.seen.lacks_rights);
     scene.target.number = 1; /* the move would start no instance */
     look(CAPACITY_RAISED);
     assert_string_equal(scene.seen.caution, "");
@@ -167,12 +167,13 @@ TEST(a_raise_needs_no_load_balancer, begin_group, end) {
     scene.target.ready_by = READY_BY_LOAD_BALANCER;
     look(CAPACITY_RAISED);
     assert_true(scene.has_seen && scene.seen.copies.lacks_ready);
-    assert_non_null(strstr(scene.seen.words, "allow elasticloadbalancing:DescribeTargetHealth"));
+    assert_non_null(
+        strstr(scene.seen.words.whole, "allow elasticloadbalancing:DescribeTargetHealth"));
     assert_non_null(strstr(scene.headers, "/us-west-2/elasticloadbalancing/aws4_request"));
     assert_int_equal(scene.server.requests, 2);
     scene.log[0] = '\0';
     act(CAPACITY_RAISED);
-    assert_string_equal(scene.sent.message, "written");
+    assert_string_equal(scene.sent.message.whole, "written");
     assert_null(strstr(scene.log, "TargetHealth"));
 }
 
@@ -195,7 +196,7 @@ TEST(a_group_is_refreshed_once, begin_group, end) {
     assert_false(scene.seen.holds);
     assert_true(scene.seen.is_undone);
     assert_string_equal(
-        scene.seen.words,
+        scene.seen.words.whole,
         "2 asked for, 0 ready, the restart has failed or was undone: AWS reports: unhealthy");
     scene.log[0] = '\0';
     act(CAPACITY_RESTARTED);

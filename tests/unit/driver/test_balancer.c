@@ -102,7 +102,7 @@ TEST(healthy_copies_are_counted) {
         const struct driver_copies *copies = &seen.copies;
         if (copies->ready != rows[i].ready || copies->lacks_ready || copies->is_stuck ||
             copies->ready + copies->unconfirmed != reading.ready ||
-            (copies->obstacle[0] == '\0') != (copies->unconfirmed == 0)) {
+            (copies->obstacle.whole[0] == '\0') != (copies->unconfirmed == 0)) {
             fail_msg("row %zu: %u ready: %s", i, (unsigned)copies->ready, copies->obstacle);
         }
     }
@@ -112,8 +112,8 @@ TEST(the_reason_is_that_of_an_own_instance) {
     read_capacity(GROUP(ARNS(ARN)));
     judge(TARGETS(UP("i-1") BOOTS("i-2") TARGET("i-9", "unhealthy", "Target.Timeout")), NULL,
           false);
-    assert_string_equal(seen.copies.obstacle, "the load balancer calls 1 of 6 running copies "
-                                              "healthy: Elb.InitialHealthChecking");
+    assert_string_equal(seen.copies.obstacle.whole, "the load balancer calls 1 of 6 running copies "
+                                                    "healthy: Elb.InitialHealthChecking");
 }
 
 TEST(the_primary_task_set_names_the_target_group) {
@@ -138,9 +138,9 @@ TEST(without_an_answer_nothing_is_ready) {
         read_capacity(rows[i].capacity);
         judge(rows[i].answer, NULL, true);
         assert_non_null(strstr(seen.caution, rows[i].words));
-        assert_string_equal(seen.copies.obstacle, "");
+        assert_string_equal(seen.copies.obstacle.whole, "");
         judge(NULL, NULL, false);
-        assert_non_null(strstr(seen.copies.obstacle, rows[i].words));
+        assert_non_null(strstr(seen.copies.obstacle.whole, rows[i].words));
         assert_true(seen.copies.lacks_ready && seen.copies.ready == 0 && seen.copies.is_stuck);
         reading.desired++; /* a failover still waits for the copy that doesn't run yet */
         judge(NULL, NULL, false);
@@ -154,7 +154,7 @@ TEST(too_many_instances_are_told) {
         balancers_add_instance(&balancers, "i-4", 1);
     }
     judge(NULL, NULL, false);
-    assert_non_null(strstr(seen.copies.obstacle, "more than 2000 instances"));
+    assert_non_null(strstr(seen.copies.obstacle.whole, "more than 2000 instances"));
 }
 
 static void expect_words(const char *told, const char *words, size_t row) {

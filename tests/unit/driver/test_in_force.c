@@ -207,7 +207,7 @@ static void expect_answers(uint32_t active, enum answers_result result, const ch
         (void)zone_query_record(test.driver, &spec, 0, 0, active, on_answered, NULL);
         run_until(&test.loop, &test.done);
     }
-    expect_part(test.answers.words, words);
+    expect_part(test.answers.words.whole, words);
     assert_int_equal(test.answers.result, result);
 }
 
@@ -320,7 +320,7 @@ TEST(test_a_record_of_a_private_zone_is_looked_up_at_the_resolver, IN_FORCE) {
     expect_answers(EAST, ANSWERS_PRIVATE, "is private");
     (void)zone_query_record(test.driver, &spec, 0, 0, EAST, on_answered, NULL);
     run_until(&test.loop, &test.done);
-    expect_part(test.answers.words, "leads to east");
+    expect_part(test.answers.words.whole, "leads to east");
     assert_true(test.answers.may_be_cached);
     assert_int_equal(test.queries, 1);
 }
@@ -423,7 +423,7 @@ TEST(test_health_checks, IN_FORCE) {
         test.done = false;
         test.driver->ops->zone->read_check(test.driver, &test.zone, "a-1", on_check, NULL);
         run_until(&test.loop, &test.done);
-        expect_part(test.check.words, rows[i].words);
+        expect_part(test.check.words.whole, rows[i].words);
         assert_int_equal(test.check.result, rows[i].result);
         assert_int_equal(test.failed, rows[i].status == 400);
     }

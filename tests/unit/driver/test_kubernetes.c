@@ -216,7 +216,7 @@ TEST(a_rehearsal_sends_dry_runs, begin, end) {
                         "GET " OBJECT_PATH "\nGET " SCALERS_PATH "\nPATCH " SCALERS_PATH
                         "/app?dryRun=All\nPATCH " OBJECT_PATH "?dryRun=All\nGET " QUOTAS_PATH "\n");
     assert_string_equal(scene.seen.caution, "");
-    assert_string_equal(scene.seen.warning, "");
+    assert_string_equal(scene.seen.warning.whole, "");
     /* A refusal leaves the numbers known. */
     scene.status = 403;
     scene.refusal = "{\"message\":\"frozen\"}";
@@ -224,7 +224,8 @@ TEST(a_rehearsal_sends_dry_runs, begin, end) {
     look();
     assert_true(scene.has_seen);
     assert_int_equal(scene.seen.copies.asked, 3);
-    assert_string_equal(scene.seen.warning, "a dry run of the raise failed: refused (403): frozen");
+    assert_string_equal(scene.seen.warning.whole,
+                        "a dry run of the raise failed: refused (403): frozen");
     assert_false(scene.seen.lacks_rights);
     scene.refusal = "{\"message\":\"forbidden: User \\\"n2\\\" cannot patch resource\"}";
     scene.refusals_left = 1;
@@ -235,7 +236,7 @@ TEST(a_rehearsal_sends_dry_runs, begin, end) {
     scene.refusals_left = 2;
     look();
     assert_int_equal(scene.refusals_left, 0);
-    assert_string_equal(scene.seen.warning, "");
+    assert_string_equal(scene.seen.warning.whole, "");
 }
 
 TEST(a_rehearsal_cautions, begin, end) {
@@ -249,7 +250,7 @@ TEST(a_rehearsal_cautions, begin, end) {
                         "further\nquotas are not checked: add {apiGroups: [\"\"], resources: "
                         "[resourcequotas], verbs: [list]} to Noctua's Role");
     /* A Role from before this check still raises. */
-    assert_string_equal(scene.seen.warning, "");
+    assert_string_equal(scene.seen.warning.whole, "");
     assert_false(scene.seen.lacks_rights);
 }
 
@@ -342,7 +343,7 @@ TEST(refusals_say_what_to_do, begin, end) {
         act();
         if (scene.sent.reply != rows[i].reply || scene.sent.retry_later != rows[i].retry_later ||
             scene.sent.for_good != rows[i].for_good ||
-            strstr(scene.sent.message, rows[i].words) == NULL) {
+            strstr(scene.sent.message.whole, rows[i].words) == NULL) {
             fail_msg("%d: %d, later %d, for good %d: %s", scene.status, scene.sent.reply,
                      scene.sent.retry_later, scene.sent.for_good, scene.sent.message);
         }

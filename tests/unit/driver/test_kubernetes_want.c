@@ -293,15 +293,15 @@ TEST(copies_are_counted) {
         struct capacity_seen seen;
         struct error error;
         assert_int_equal(kubernetes_interpret_reading(&reading, &want, &seen, &error), ERROR_OK);
-        print_message("%s\n", seen.words);
+        print_message("%s\n", seen.words.whole);
         assert_true(seen.holds);
         assert_int_equal(seen.copies.asked, wanted->asked);
         assert_int_equal(seen.copies.ready, wanted->ready);
         assert_int_equal(seen.copies.floor, wanted->floor);
         assert_int_equal(seen.copies.is_stuck, wanted->is_stuck);
-        assert_string_equal(seen.copies.obstacle, wanted->obstacle);
+        assert_string_equal(seen.copies.obstacle.whole, wanted->obstacle);
         assert_string_equal(seen.copies.manager, wanted->manager);
-        assert_non_null(strstr(seen.words, rows[i].words));
+        assert_non_null(strstr(seen.words.whole, rows[i].words));
         json_decref(object);
         json_decref(scaler);
     }
@@ -448,10 +448,9 @@ TEST(a_stuck_rollout_is_foreseen) {
     };
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         json_t *object = load(rows[i].object);
-        char words[256];
-        kubernetes_warn_of_shortfall(&(struct kubernetes_reading){object, NULL}, words,
-                                     sizeof words);
-        assert_string_equal(words, rows[i].words);
+        struct marked_text words =
+            kubernetes_warn_of_shortfall(&(struct kubernetes_reading){object, NULL});
+        assert_string_equal(words.whole, rows[i].words);
         json_decref(object);
     }
 }

@@ -238,7 +238,7 @@ TEST(test_replies, SERVED) {
         test.status = rows[i].status;
         assert_int_equal(send_word(&before, "prod/nocturnal/1.2/4", true), rows[i].reply);
         assert_int_equal(test.sent.retry_later, rows[i].later);
-        assert_non_null(strstr(test.sent.message, "bucket latch-usw2"));
+        assert_non_null(strstr(test.sent.message.whole, "bucket latch-usw2"));
     }
 }
 

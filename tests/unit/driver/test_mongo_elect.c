@@ -257,7 +257,7 @@ TEST(test_a_handover_prefers_the_higher_priority, set_up) {
 TEST(test_a_switchover_deposes_no_primary, set_up) {
     set.step_down_refusal = 262;
     assert_string_equal(promote(false), FREEZES "StepDown 10 m0");
-    assert_string_equal(sent.message, "m0:1: refused (262)");
+    assert_string_equal(sent.message.whole, "m0:1: refused (262)");
     assert_true(sent.asked_step_down && sent.retry_ms > 1000);
     assert_string_equal(promote(true), FREEZES "StepDown 10 m0, StepUp 1 m2");
 }
@@ -265,7 +265,7 @@ TEST(test_a_switchover_deposes_no_primary, set_up) {
 TEST(test_a_switchover_deposes_no_primary_that_only_the_members_hear, set_up) {
     set.members[0].is_slow = true;
     assert_string_equal(promote(false), "Freeze 0 m2");
-    assert_string_equal(sent.message, "m0:1 is primary, and doesn't answer the leader");
+    assert_string_equal(sent.message.whole, "m0:1 is primary, and doesn't answer the leader");
     /* A failover does, and lets the new primary fetch that member's last writes. */
     set.members[1].is_silent = true;
     assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
@@ -309,13 +309,13 @@ TEST(test_a_waiting_switchover_keeps_the_preferred_members_frozen, set_up) {
 TEST(test_a_switchover_deposes_no_heir, set_up) {
     set.heir = 4;
     assert_string_equal(promote(false), FREEZES "StepDown 10 m0");
-    assert_string_equal(sent.message, "the set has elected m4:1 instead");
+    assert_string_equal(sent.message.whole, "the set has elected m4:1 instead");
 }
 
 TEST(test_writes_go_on_while_the_candidate_is_far_behind, set_up) {
     set.members[2].behind_s = set.members[3].behind_s = 11;
     assert_string_equal(promote(false), "");
-    assert_non_null(strstr(sent.message, "m2:1 is more than 10 s behind the primary"));
+    assert_non_null(strstr(sent.message.whole, "m2:1 is more than 10 s behind the primary"));
 }
 
 TEST(test_dead_members_delay_nothing, set_up) {
@@ -339,7 +339,7 @@ TEST(test_a_stale_candidate_does_not_stand, set_up) {
     silence_the_east();
     set.members[2].behind_s = set.members[3].behind_s = 1;
     assert_string_equal(promote(true), "Freeze 0 m2");
-    assert_string_equal(sent.message, "m2:1 lacks writes that the voters have");
+    assert_string_equal(sent.message.whole, "m2:1 lacks writes that the voters have");
 }
 
 /* The candidate would never finish its catch-up, and the set would stay without writes. */
@@ -350,7 +350,7 @@ TEST(test_a_failover_does_not_depose_the_member_that_has_relieved_its_candidate,
     set.primary = 4;
     set.is_writable = false;
     assert_string_equal(promote(true), "Freeze 0 m2");
-    assert_string_equal(sent.message, "m4:1 is primary, and takes no writes");
+    assert_string_equal(sent.message.whole, "m4:1 is primary, and takes no writes");
     set.members[4].behind_s = 1;
     assert_string_equal(promote(true), "Freeze 0 m2, StepUp 1 m2");
 }
@@ -361,7 +361,7 @@ TEST(test_a_failover_lets_writes_go_on_while_its_candidate_is_far_behind, set_up
         set.members[i].behind_s = 11;
     }
     assert_string_equal(promote(true), "");
-    assert_non_null(strstr(sent.message, "m2:1 is more than 10 s behind the primary"));
+    assert_non_null(strstr(sent.message.whole, "m2:1 is more than 10 s behind the primary"));
 }
 
 TEST(test_a_new_primary_may_fetch_what_a_living_member_has, set_up) {

@@ -6,7 +6,7 @@
 static void on_read(void *context, const struct error *error,
                     const struct driver_reading *reading) {
     assert_null(error);
-    (void)snprintf(context, sizeof reading->obstacle, "%s", reading->obstacle);
+    (void)snprintf(context, sizeof reading->obstacle.whole, "%s", reading->obstacle.whole);
 }
 
 /* What stands against it; left_out NULL: it is in the config already. */
@@ -162,7 +162,7 @@ TEST(test_writes_between_two_answers_hold_no_vote_up) {
 }
 
 static void on_sent(void *context, const struct driver_sent *sent) {
-    (void)snprintf(context, sizeof sent->message, "%s", sent->message);
+    (void)snprintf(context, sizeof sent->message.whole, "%s", sent->message.whole);
 }
 
 static const char *send_readmission(const struct driver_change *change,

@@ -36,7 +36,7 @@ TEST(test_refusals) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         struct driver_sent sent = {0};
         mongo_refusal_explain("m:1", &rows[i].reply, &sent);
-        assert_string_equal(sent.message, rows[i].message);
+        assert_string_equal(sent.message.whole, rows[i].message);
         assert_int_equal(sent.retry_later, rows[i].waits);
         assert_int_equal(sent.for_good, rows[i].for_good);
     }

@@ -161,7 +161,7 @@ static const char *look_after_force(const char *fence) {
     database_look(driver, &target, DATABASE_WRITTEN, "svc/5.4/0", on_look, &seen);
     run_and_close(&loop, driver);
     played.fence = NULL;
-    return seen.holds ? "" : seen.words;
+    return seen.holds ? "" : seen.words.whole;
 }
 
 /* They have a primary, and a majority of their own, and not what was written since. */

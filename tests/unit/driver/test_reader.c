@@ -180,7 +180,7 @@ TEST(test_no_fence_is_asked_for_by_its_name, set_up) {
 /* They stand against a change; the fence is known all the same. */
 static void assert_missing(const char *words) {
     assert_int_equal(read_all(), ERROR_OK);
-    assert_non_null(strstr(reading.obstacle, words));
+    assert_non_null(strstr(reading.obstacle.whole, words));
     assert_int_equal(reading.state.size_bytes, 0);
 }
 
@@ -394,7 +394,7 @@ TEST(test_shared_pages) {
         for (unsigned i = 0; i < SHARERS; i++) {
             target = targets[i];
             assert_int_equal(read_all(), ERROR_OK);
-            assert_string_equal(together[i].obstacle, "");
+            assert_string_equal(together[i].obstacle.whole, "");
             assert_int_equal(together[i].fence_present, i != 2);
             assert_string_equal(together[i].fence, reading.fence);
             assert_memory_equal(&together[i].state, &reading.state, sizeof reading.state);
@@ -445,7 +445,7 @@ static struct route53_reader *make_reader(void) {
 
 static void assert_both(struct route53_reader *reader) {
     route53_reader_result(reader, &reading);
-    assert_string_equal(reading.obstacle, "");
+    assert_string_equal(reading.obstacle.whole, "");
     assert_non_null(strstr((const char *)reading.state.bytes, "192.0.2.4"));
     assert_non_null(strstr((const char *)reading.state.bytes, "192.0.2.6"));
     route53_reader_destroy(reader);
@@ -482,7 +482,7 @@ TEST(test_the_rest_of_a_name_is_not_all_of_it, set_up) {
     records_add_key(&target, "w.nocturnal.com", "A", "c");
     zone.page_size = 2;
     assert_int_equal(read_all(), ERROR_OK);
-    assert_string_equal(reading.obstacle, "");
+    assert_string_equal(reading.obstacle.whole, "");
     assert_string_equal(reading.fence, "t/s/1.1/1");
     assert_int_equal(zone.queries, 4);
 }
@@ -535,14 +535,14 @@ TEST(test_a_pair_in_place_of_a_simple_record, set_up) {
     assert_missing("where there is a failover record, set primary");
     zone_add("nocturnal.com.", "A", "secondary", "192.0.2.2");
     assert_int_equal(read_all(), ERROR_OK);
-    assert_string_equal(reading.obstacle, "");
+    assert_string_equal(reading.obstacle.whole, "");
     assert_non_null(strstr((const char *)reading.state.bytes, "192.0.2.1"));
     assert_non_null(strstr((const char *)reading.state.bytes, "192.0.2.2"));
     assert_non_null(strstr(reading.summary, "[primary]"));
     assert_non_null(strstr(reading.summary, "[secondary]"));
     zone.page_size = 1; /* passes forget what they found */
     assert_int_equal(read_all(), ERROR_OK);
-    assert_string_equal(reading.obstacle, "");
+    assert_string_equal(reading.obstacle.whole, "");
     zone_add("nocturnal.com.", "A", "third", "192.0.2.3");
     assert_int_equal(read_all(), ERROR_PROTOCOL);
 }

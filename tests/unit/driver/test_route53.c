@@ -291,7 +291,7 @@ TEST(test_one_change_a_zone, set_up, tear_down) {
     assert_int_equal(other.sent.reply, DRIVER_REPLY_ACCEPTED);
     wait_for(&late);
     assert_int_equal(late.sent.reply, DRIVER_REPLY_NOT_SENT);
-    assert_non_null(strstr(late.sent.message, "deadline"));
+    assert_non_null(strstr(late.sent.message.whole, "deadline"));
     assert_false(first.done);
     assert_int_equal(test.changes, 2);
     wait_for(&first);

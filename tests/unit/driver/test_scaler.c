@@ -101,7 +101,8 @@ TEST(copies_are_counted, begin, end) {
     assert_int_equal(scene.seen.copies.ready, 3);
     assert_int_equal(scene.seen.copies.floor, 6);
     assert_false(scene.seen.copies.is_stuck);
-    assert_string_equal(scene.seen.words, "4 asked for, 3 ready, an autoscaler keeps at least 6");
+    assert_string_equal(scene.seen.words.whole,
+                        "4 asked for, 3 ready, an autoscaler keeps at least 6");
 }
 
 #define EVENT(text) "{\"message\":\"(service api) " text "\"}"
@@ -141,10 +142,10 @@ TEST(ecs_foresees_a_raise, begin, end) {
     scene.target.rehearses = true;
     play_ecs(SERVICE("2", "2", NO_MORE), SCALING("2", "6"));
     look(CAPACITY_RAISED);
-    assert_true(scene.seen.warning[0] == '\0' && scene.seen.caution[0] == '\0');
+    assert_true(scene.seen.warning.whole[0] == '\0' && scene.seen.caution[0] == '\0');
     play_ecs(SERVICE("2", "2", BROKEN("PRIMARY") NO_MORE), SCALING("2", "4"));
     look(CAPACITY_RAISED);
-    assert_non_null(strstr(scene.seen.warning, "the deployment has failed"));
+    assert_non_null(strstr(scene.seen.warning.whole, "the deployment has failed"));
     assert_non_null(strstr(scene.seen.caution, "the maximum is 4"));
 }
 
@@ -162,7 +163,7 @@ TEST(ecs_takes_no_missing_number_for_zero, begin, end) {
         play_ecs(rows[i].service, rows[i].scaling);
         act(CAPACITY_RAISED);
         assert_int_equal(scene.sent.reply, DRIVER_REPLY_NOT_SENT);
-        assert_non_null(strstr(scene.sent.message, rows[i].key));
+        assert_non_null(strstr(scene.sent.message.whole, rows[i].key));
     }
 }
 
@@ -172,7 +173,7 @@ TEST(a_restart_is_done_once, begin, end) {
     scene.target.asked_ms_ago = 100;
     look(CAPACITY_RESTARTED);
     assert_false(scene.seen.holds);
-    assert_string_equal(scene.seen.words, "2 asked for, 2 ready, not started again yet");
+    assert_string_equal(scene.seen.words.whole, "2 asked for, 2 ready, not started again yet");
     scene.log[0] = '\0';
     act(CAPACITY_RESTARTED);
     assert_string_equal(scene.log, ASK_SERVICE ASK_SCALING UPDATE "\"forceNewDeployment\":true}\n");
@@ -182,12 +183,12 @@ TEST(a_restart_is_done_once, begin, end) {
     scene.log[0] = '\0';
     act(CAPACITY_RESTARTED);
     assert_string_equal(scene.log, ASK_SERVICE ASK_SCALING);
-    assert_string_equal(scene.sent.message, "it is so already");
+    assert_string_equal(scene.sent.message.whole, "it is so already");
     /* Tasks of the older deployment are still there. */
     play_ecs(SERVICE("2", "2", ",{\"status\":\"ACTIVE\",\"createdAt\":1}]"), NO_SCALING);
     look(CAPACITY_RESTARTED);
     assert_false(scene.seen.holds);
-    assert_string_equal(scene.seen.words, "2 asked for, 2 ready, starting again");
+    assert_string_equal(scene.seen.words.whole, "2 asked for, 2 ready, starting again");
     assert_false(scene.seen.is_undone);
     /* The circuit breaker has rolled it back. */
     play_ecs(SERVICE("2", "2", ",{\"rolloutState\":\"FAILED\",\"createdAt\":1795467784}]"),
@@ -235,7 +236,7 @@ TEST(refusals_are_told, begin, end) {
         act(CAPACITY_RAISED);
         if (scene.sent.reply != rows[i].reply || scene.sent.retry_later != rows[i].retry_later ||
             scene.sent.for_good != rows[i].for_good ||
-            strstr(scene.sent.message, rows[i].words) == NULL) {
+            strstr(scene.sent.message.whole, rows[i].words) == NULL) {
             fail_msg("%zu: %d, later %d, for good %d: %s", i, scene.sent.reply,
                      scene.sent.retry_later, scene.sent.for_good, scene.sent.message);
         }
@@ -275,7 +276,7 @@ TEST(nothing_leaves_without_a_place_or_in_time, begin, end) {
     assert_string_equal(scene.error.message, "api in frankfurt: AWS has no region of that name");
     (void)TEXT_COPY(scene.target.settings, "rollout x\n");
     act(CAPACITY_RAISED);
-    assert_string_equal(scene.sent.message, "'rollout' is no setting of this version");
+    assert_string_equal(scene.sent.message.whole, "'rollout' is no setting of this version");
     assert_string_equal(scene.log, "");
 }
 

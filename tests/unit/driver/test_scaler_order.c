@@ -146,7 +146,7 @@ TEST(test_a_raise_withdraws_a_lowering_that_still_waits, begin, end) {
     expect(&scene.second, DRIVER_REPLY_ACCEPTED);
     scene.now_ms += 1000;
     expect(&scene.first, DRIVER_REPLY_NOT_SENT);
-    assert_non_null(strstr(scene.first.sent.message, "a later raise"));
+    assert_non_null(strstr(scene.first.sent.message.whole, "a later raise"));
     expect(&scene.other, DRIVER_REPLY_ACCEPTED);
     assert_int_equal(scene.tasks, 9);
 }
@@ -213,7 +213,7 @@ TEST(test_a_smaller_raise_does_not_undo_a_larger_one, begin, end) {
     scene.now_ms += 1000;
     expect(&scene.first, DRIVER_REPLY_ACCEPTED);
     expect(&scene.second, DRIVER_REPLY_ACCEPTED);
-    assert_string_equal(scene.second.sent.message, "it is so already");
+    assert_string_equal(scene.second.sent.message.whole, "it is so already");
     assert_int_equal(scene.tasks, 20);
 }
 

@@ -401,7 +401,7 @@ TEST(test_a_zone_that_is_not_in_force, SURVEY) {
 
 static void expect_obstacle(const char *sets, const char *words) {
     survey(sets);
-    expect_part(test.reading.obstacle, words);
+    expect_part(test.reading.obstacle.whole, words);
 }
 
 static const char *advice_on(const char *sets) {

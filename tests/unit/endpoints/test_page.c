@@ -128,11 +128,14 @@ static struct run *fail_a_program(enum run_phase phase) {
     run->asked_wall_ms = run->ended_wall_ms = group.wall_ms;
     run->steps[0] = (struct run_step){.what = {.kind = RUN_PROGRAM, .text = "dump.sh -p hunter2"},
                                       .phase = RUN_STEP_FAILED,
-                                      .detail = "ended with status 3: " OUTPUT};
+                                      .detail = marked_format("ended with status 3: %s", OUTPUT)};
     run->steps[1].what = (struct spec_run_step){
         .kind = RUN_HTTP, .text = "https://me:hunter2@example.com:8443/hunter2?key=hunter2"};
-    s->events[s->event_count++ % EVENT_MAX] = (struct event){
-        .kind = EVENT_RUN_ASKS, .value = 7, .detail = "ended with status 3: " OUTPUT};
+    s->events[s->event_count++ % EVENT_MAX] =
+        (struct event){.kind = EVENT_RUN_ASKS,
+                       .value = 7,
+                       .detail = "ended with status 3: " OUTPUT,
+                       .detail_own_length = run->steps[0].detail.own_length};
     return run;
 }
 
@@ -164,13 +167,4 @@ TEST(test_output_and_arguments_are_withheld, SHOWN) {
     }
     group.state->run_count = 0; /* the event outlives its run */
     expect_withheld(document_event_for_http(group.state, group.state->event_count));
-}
-
-TEST(test_a_question_keeps_its_colon, SHOWN) {
-    struct run *run = fail_a_program(RUN_OPEN);
-    struct event *event = &group.state->events[(group.state->event_count - 1) % EVENT_MAX];
-    run->steps[1].what = (struct spec_run_step){.kind = RUN_APPROVE, .text = "Careful: go on?"};
-    (void)TEXT_COPY(event->detail, "Careful: go on?");
-    keep(document_event_for_http(group.state, group.state->event_count));
-    expect_text("detail", "Careful: go on?");
 }

@@ -349,7 +349,7 @@ void scene_reply(struct scene *scene, struct played_request *request, enum drive
     sent.asked_step_down = scene->asks_step_down && !request->pauses_step_down;
     sent.for_good = reply == DRIVER_REPLY_REFUSED && scene->refuses_for_good;
     take_out(scene, request);
-    (void)TEXT_COPY(sent.message, words);
+    sent.message = marked_format("%s", words);
     if (reply == DRIVER_REPLY_ACCEPTED) {
         assert_true(scene->change_count > 0);
         (void)snprintf(sent.change_id, sizeof sent.change_id, "C%u", scene->change_count - 1);
@@ -599,7 +599,10 @@ void scene_end_poller(struct scene *scene, struct poller *poller) {
 
 const char *scene_trouble(const struct scene *scene, const char *service, uint32_t step) {
     const struct state *state = scene->group.state;
-    return readings_step_trouble(scene->readings, state, state_find_service(state, service), step);
+    static struct marked_text trouble;
+    trouble =
+        readings_step_trouble(scene->readings, state, state_find_service(state, service), step);
+    return trouble.whole;
 }
 
 const struct service_row *scene_find_row(const struct scene *scene, const char *service) {

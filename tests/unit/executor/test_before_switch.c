@@ -120,7 +120,7 @@ TEST(test_the_time_out_stands_still_under_a_pause, LEADING) {
     look_after(2 * RUN_START_WITHIN_MS);
     assert_int_equal(run->phase, RUN_OPEN);
     assert_int_equal(run->steps[1].phase, RUN_STEP_WAITING);
-    assert_non_null(strstr(readings_run_trouble(&readings, run->number), "pause"));
+    assert_non_null(strstr(readings_run_trouble(&readings, run->number).whole, "pause"));
     play_lift(group, OVERRIDE_PAUSE, "");
     group_report(group, EVERYBODY, all_up);
     look_after(0);
@@ -163,7 +163,7 @@ static const struct run *go_back_while_the_program_runs(struct group *group) {
     const struct run *run = play_begin_run(group);
     look_after(5000);
     assert_int_equal(run->steps[0].phase, RUN_STEP_WAITING);
-    assert_non_null(strstr(readings_run_trouble(&readings, run->number), "stopped program"));
+    assert_non_null(strstr(readings_run_trouble(&readings, run->number).whole, "stopped program"));
     return run;
 }
 

@@ -297,8 +297,8 @@ TEST(test_an_undo_waits_for_copies_only_if_the_users_are_elsewhere, SCALED) {
 /* A quota has room for 11 of 12. */
 TEST(test_copies_that_come_are_waited_for, SCALED) {
     struct scene *scene = *state;
-    struct capacity_seen seen = {.holds = true,
-                                 .copies = {.asked = 12, .ready = 1, .obstacle = "quota"}};
+    struct capacity_seen seen = {
+        .holds = true, .copies = {.asked = 12, .ready = 1, .obstacle = MARKED_OF("quota")}};
     begin_failover(scene);
     /* The refusal shows before the copies that start are counted. */
     seen.copies.is_stuck = true;
@@ -312,7 +312,7 @@ TEST(test_copies_that_come_are_waited_for, SCALED) {
     assert_true(waits(scene));
     play_api(scene, 8000, &seen, DRIVER_REPLY_ACCEPTED);
     assert_int_equal(scene_step(scene, 0, CAPACITY)->phase, STEP_DONE);
-    assert_string_equal(scene_step(scene, 0, CAPACITY)->detail, "app: 5 of 12 ready: quota");
+    assert_string_equal(scene_step(scene, 0, CAPACITY)->detail.whole, "app: 5 of 12 ready: quota");
 }
 
 /* Enough is asked for already, and only Noctua's mark is refused. */
@@ -338,7 +338,8 @@ TEST(test_a_number_is_raised_again_three_times, SCALED) {
     play_api(scene, 200000, &seen, DRIVER_REPLY_ACCEPTED);
     assert_int_equal(step->attempts, unanswered + 4);
     assert_int_equal(step->phase, STEP_UNKNOWN);
-    assert_string_equal(step->detail, "argocd sets the number back to 2, and wins: raise it there");
+    assert_string_equal(step->detail.whole,
+                        "argocd sets the number back to 2, and wins: raise it there");
 }
 
 TEST(test_a_target_that_backed_off_is_woken, SCALED) {
@@ -398,7 +399,7 @@ TEST(test_a_cold_standby_is_waited_for_until_its_checks_pass, SCALED) {
     survivors_see(scene, WEST, OPINION_UP);
     play_api(scene, 2000, &all_ready, DRIVER_REPLY_ACCEPTED);
     assert_int_equal(group_service(&scene->group)->active, WEST);
-    assert_string_equal(scene_step(scene, 0, CAPACITY)->detail, "all copies are ready");
+    assert_string_equal(scene_step(scene, 0, CAPACITY)->detail.whole, "all copies are ready");
 }
 
 /* Unlike a warm one, also when its API refuses: nothing would answer users there. */

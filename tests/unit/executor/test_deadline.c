@@ -233,6 +233,25 @@ TEST(test_records_without_one) {
 
 /* Too late to be sent: of a forced config that was the only attempt, so that it ends here, and
  * nobody waits for what never left. Any other is looked at first. */
+/* A node of the floor would refuse an entry with that field. */
+TEST(test_an_outcome_marks_its_own_words_only_above_the_floor) {
+    static struct scene scene;
+    for (uint32_t level = FEATURE_LEVEL_FLOOR; level <= FEATURE_LEVEL_OF_PRODUCT; level++) {
+        open_intended(&scene, STEP_FORCE, 1000);
+        scene.group.state->feature_level = level;
+        struct played_proposal *attempt = scene_proposal(&scene, COMMAND_ATTEMPT);
+        scene_apply(&scene, attempt);
+        scene_pass_ms(&scene, LOG_MS + 1);
+        scene_tell(&scene, attempt, ERROR_OK);
+        struct marked_text detail = scene_proposal(&scene, COMMAND_OUTCOME)->command.step.detail;
+        assert_false(marked_is_empty(&detail));
+        assert_int_equal(detail.own_length,
+                         level_has(level, FEATURE_OWN_WORDS) ? strlen(detail.whole) : 0);
+        scene_commit(&scene, COMMAND_OUTCOME);
+        scene_close(&scene);
+    }
+}
+
 TEST(test_an_attempt_that_took_too_long_to_commit) {
     static const enum step_kind kinds[] = {STEP_FORCE, STEP_PREFER};
     static struct scene scene;
@@ -246,7 +265,7 @@ TEST(test_an_attempt_that_took_too_long_to_commit) {
         if (kinds[i] == STEP_FORCE) {
             const struct command *outcome = &scene_proposal(&scene, COMMAND_OUTCOME)->command;
             assert_int_equal(outcome->step.outcome, STEP_UNKNOWN);
-            assert_non_null(strstr(outcome->step.detail, "nothing was sent"));
+            assert_non_null(strstr(outcome->step.detail.whole, "nothing was sent"));
             scene_commit(&scene, COMMAND_OUTCOME);
         } else {
             assert_int_equal(scene.proposal_count, 0);

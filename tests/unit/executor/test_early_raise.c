@@ -39,7 +39,9 @@ static uint64_t tell_time(void *context) {
 static struct readings readings;
 
 static const char *trouble_in_west(void) {
-    return readings_copies(&readings, committed, 0, 0, WEST).words;
+    static struct marked_text words;
+    words = readings_copies(&readings, committed, 0, 0, WEST).words;
+    return words.whole;
 }
 
 /* Returns a group whose west is to be raised, and starts a raiser that leads. */
@@ -70,7 +72,7 @@ static struct group *begin(void) {
 
 /* Lets a second pass, answers each request that the raiser sends, and returns their number. */
 static uint32_t answer(enum driver_reply reply) {
-    const struct driver_sent sent = {.reply = reply, .message = "no"};
+    const struct driver_sent sent = {.reply = reply, .message = MARKED_OF("no")};
     now_ms += 1000;
     poller_run(POLLER(raiser));
     poller_on_applied(POLLER(raiser));

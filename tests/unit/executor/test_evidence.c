@@ -263,7 +263,7 @@ TEST(test_fence_of_a_later_incarnation) {
     assert_int_equal(scene.propose_count, 1);
     const struct step *step = &group_execution(&scene.group)->steps[1];
     assert_int_equal(step->phase, STEP_REFUSED);
-    assert_non_null(strstr(step->detail, "of a later epoch"));
+    assert_non_null(strstr(step->detail.whole, "of a later epoch"));
     assert_int_equal(scene.group.state->services[0].successor, 999999);
     scene_close(&scene);
 }

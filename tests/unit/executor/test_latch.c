@@ -71,7 +71,7 @@ TEST(test_a_latch_that_is_not_there_yet, LATCHED) {
     scene_fail_read(scene, scene_read(scene), ERROR_NOT_FOUND, "no such bucket");
     scene_settle(scene, 20);
     assert_int_equal(execution_of(scene)->result, RESULT_DONE);
-    assert_string_equal(scene_step(scene, 0, 2)->detail, "no such bucket");
+    assert_string_equal(scene_step(scene, 0, 2)->detail.whole, "no such bucket");
 }
 
 /* ... or of which nobody has the rights yet: that is believed after a while. */
@@ -92,7 +92,7 @@ TEST(test_preparing, LATCHED) {
     struct scene *scene = *state;
     ask(scene, EXECUTION_PREPARE); /* the records aren't pairs yet */
     assert_int_equal(execution_of(scene)->result, RESULT_STOPPED);
-    assert_non_null(strstr(scene_step(scene, 0, 1)->detail, "isn't a failover pair yet"));
+    assert_non_null(strstr(scene_step(scene, 0, 1)->detail.whole, "isn't a failover pair yet"));
     records_make_state(HALVES(HOME, HOME), &zone_of(scene)->state);
     ask(scene, EXECUTION_PREPARE);
     assert_int_equal(execution_of(scene)->result, RESULT_DONE);
@@ -110,7 +110,7 @@ TEST(test_an_object_that_evicts_is_not_armed, LATCHED) {
     latch_state_write(true, "us-east-1", "1", &latch_of(scene)->state);
     ask(scene, EXECUTION_PREPARE);
     assert_int_equal(execution_of(scene)->result, RESULT_STOPPED);
-    assert_non_null(strstr(scene_step(scene, 0, 0)->detail, "says something else"));
+    assert_non_null(strstr(scene_step(scene, 0, 0)->detail.whole, "says something else"));
     assert_records(scene, HALVES(HOME, HOME));
     /* An adoption puts fences alone; a repair takes the word back. */
     ask(scene, EXECUTION_ADOPT);
@@ -211,7 +211,7 @@ TEST(test_a_silent_bucket_is_asked_once_in_a_round, setup_two_buckets, teardown_
     poller_close(POLLER(looking.inspector));
     scene_end_poller(scene, POLLER(looking.inspector));
     assert_int_equal(shop.facts.result, TARGET_UNREADABLE);
-    assert_string_equal(shop.words, "the bucket latch didn't answer for nocturnal");
+    assert_string_equal(shop.facts.words.whole, "the bucket latch didn't answer for nocturnal");
     assert_int_equal(blog.facts.result, TARGET_RIGHT);
     assert_int_equal(mail.facts.result, TARGET_RIGHT);
 }
@@ -242,16 +242,16 @@ TEST(test_what_is_wrong, LATCHED) {
     assert_int_equal(zone.facts.result, TARGET_ELSEWHERE);
     assert_int_equal(latch.facts.result, TARGET_FOREIGN);
     assert_int_equal(latch.facts.remedy, TARGET_REMEDY_REPAIR);
-    assert_non_null(strstr(latch.words, "EVICT-us-east-1 -> KEEP-us-east-1"));
+    assert_non_null(strstr(latch.facts.words.whole, "EVICT-us-east-1 -> KEEP-us-east-1"));
     records_make_state(HALVES(STANDBY, HOME), &zone_of(scene)->state);
     latch_of(scene)->fence_present = false;
     inspect(scene, &zone, &latch);
     assert_int_equal(zone.facts.result, TARGET_FOREIGN);
     assert_int_equal(latch.facts.result, TARGET_UNREADABLE);
-    assert_string_equal(latch.words, "its object isn't Noctua's");
+    assert_string_equal(latch.facts.words.whole, "its object isn't Noctua's");
     latch_of(scene)->state.size_bytes = 0;
     inspect(scene, &zone, &latch);
-    assert_string_equal(latch.words, "there is no object yet");
+    assert_string_equal(latch.facts.words.whole, "there is no object yet");
 }
 
 /* --- what it lacks --- */

@@ -23,7 +23,7 @@ TEST(test_a_move_step_by_step, PLAYED) {
     const struct blob *there = &the_target(scene)->state;
     assert_int_equal(fields->before.size_bytes, there->size_bytes);
     assert_memory_equal(fields->before.bytes, there->bytes, there->size_bytes);
-    assert_non_null(strstr(fields->detail, "192.0.2.2"));
+    assert_non_null(strstr(fields->detail.whole, "192.0.2.2"));
     assert_int_equal(scene->sends, 0);
     scene_commit(scene, COMMAND_INTENT);
 
@@ -146,7 +146,7 @@ TEST(test_an_adoption_must_be_true) {
     scene_answer(&scene, scene_read(&scene));
     const struct command_step *fields = &scene_proposal(&scene, COMMAND_OUTCOME)->command.step;
     assert_int_equal(fields->outcome, STEP_REFUSED);
-    assert_non_null(strstr(fields->detail, "doesn't point to us-east-1"));
+    assert_non_null(strstr(fields->detail.whole, "doesn't point to us-east-1"));
     scene_commit(&scene, COMMAND_OUTCOME);
     assert_int_equal(group_execution(&scene.group)->result, RESULT_STOPPED);
     assert_false(group_service(&scene.group)->adopted);
@@ -178,7 +178,7 @@ TEST(test_an_adoption_by_a_group_from_a_copy, PLAYED) {
     struct scene *scene = *state;
     scene->group.state->services[0].epoch = 9; /* an adoption goes above what the targets know */
     assert_int_equal(adopt_with_records_in_the_west(scene, "prod/nocturnal/5.9/1"), STEP_REFUSED);
-    assert_non_null(strstr(scene_step(scene, 0, 0)->detail, "doesn't point to us-east-1"));
+    assert_non_null(strstr(scene_step(scene, 0, 0)->detail.whole, "doesn't point to us-east-1"));
 }
 
 TEST(test_a_release, PLAYED) {
@@ -243,7 +243,7 @@ TEST(test_a_repair, PLAYED) {
     scene_turn(scene);
     scene_answer(scene, scene_read(scene));
     const struct command_step *fields = &scene_proposal(scene, COMMAND_INTENT)->command.step;
-    assert_non_null(strstr(fields->detail, "198.51.100.7"));
+    assert_non_null(strstr(fields->detail.whole, "198.51.100.7"));
     scene_settle(scene, 40);
     assert_int_equal(group_execution(&scene->group)->result, RESULT_DONE);
     assert_int_equal(group_service(&scene->group)->active, EAST);
@@ -257,7 +257,7 @@ static void refused_at_intent(struct scene *scene, enum step_cause cause, const 
     const struct command_step *fields = &scene_proposal(scene, COMMAND_OUTCOME)->command.step;
     assert_int_equal(fields->outcome, STEP_REFUSED);
     assert_int_equal(fields->cause, cause);
-    if (strstr(fields->detail, words) == NULL) {
+    if (strstr(fields->detail.whole, words) == NULL) {
         fail_msg("'%s' doesn't say '%s'", fields->detail, words);
     }
     scene_commit(scene, COMMAND_OUTCOME);

@@ -125,7 +125,7 @@ TEST(test_a_foreign_change_is_closed_burnt_refused, PLAYED) {
     pass_back_off(scene);
     scene_answer(scene, scene_read(scene));
     assert_non_null(
-        strstr(scene_proposal(scene, COMMAND_CLOSING)->command.step.detail, "somebody else"));
+        strstr(scene_proposal(scene, COMMAND_CLOSING)->command.step.detail.whole, "somebody else"));
     scene_commit(scene, COMMAND_CLOSING);
     scene_answer(scene, scene_read(scene));
     scene_accept(scene, scene_send(scene));
@@ -251,7 +251,7 @@ TEST(test_a_zone_that_is_gone, PLAYED) {
         }
     }
     assert_int_equal(scene_step(scene, 0, DNS)->phase, STEP_UNKNOWN);
-    assert_string_equal(scene_step(scene, 0, DNS)->detail, "NoSuchHostedZone");
+    assert_string_equal(scene_step(scene, 0, DNS)->detail.whole, "NoSuchHostedZone");
     assert_int_equal(group_execution(&scene->group)->result, RESULT_HALF_MOVED);
 }
 
@@ -272,7 +272,7 @@ TEST(test_a_change_that_is_refused_for_good, PLAYED) {
     }
     scene_settle(scene, 20);
     assert_int_equal(scene_step(scene, 0, DNS)->phase, STEP_REFUSED);
-    assert_string_equal(scene_step(scene, 0, DNS)->detail, "InvalidInput");
+    assert_string_equal(scene_step(scene, 0, DNS)->detail.whole, "InvalidInput");
     assert_string_equal(the_target(scene)->fence, BURNT_FENCE);
 }
 
@@ -434,6 +434,6 @@ TEST(test_an_own_zone_is_compared_when_its_fence_shows, PLAYED) {
     scene_set_sync(scene, TARGET_INSYNC);
     scene_answer(scene, scene_read(scene));
     expect_outcome(scene, STEP_DONE);
-    assert_non_null(strstr(scene_step(scene, 0, DNS)->detail, "its records differ"));
+    assert_non_null(strstr(scene_step(scene, 0, DNS)->detail.whole, "its records differ"));
     assert_int_equal(scene_step(scene, 0, DNS)->cause, STEP_CAUSE_SKIPPED);
 }

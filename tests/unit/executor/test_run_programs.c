@@ -26,7 +26,8 @@ static struct report *arrange(struct group *group, enum run_step_phase phase) {
     report->boot = 2;
     report->wall_ms = NOW_MS;
     report->applied_index = group->index;
-    report->programs[0] = (struct report_program){.run = 7, .phase = phase, .detail = "its words"};
+    report->programs[0] =
+        (struct report_program){.run = 7, .phase = phase, .detail = MARKED_OF("its words")};
     report->program_count = 1;
     sight = (struct program_sight){.report = report, .wall_ms = NOW_MS};
     return report;
@@ -44,7 +45,7 @@ TEST(test_a_beginning_is_committed_once, ADOPTED) {
     assert_true(said.has_begun);
     run.steps[0].has_begun = true;
     assert_int_equal(proposed(*state), RUN_STEP_WAITING);
-    assert_string_equal(said.detail, "its words");
+    assert_string_equal(said.detail.whole, "its words");
     (void)arrange(*state, RUN_STEP_STARTED);
     run.steps[0].start_index = 0; /* as old releases have stored it */
     assert_int_equal(proposed(*state), RUN_STEP_WAITING);
@@ -76,14 +77,14 @@ TEST(test_a_silent_node_is_named, ADOPTED) {
     struct report *report = arrange(group, RUN_STEP_STARTED);
     group->state->nodes[0].expired = true;
     assert_int_equal(proposed(group), RUN_STEP_WAITING);
-    assert_string_equal(said.detail, "n1 is silent; the program may still run there");
+    assert_string_equal(said.detail.whole, "n1 is silent; the program may still run there");
     sight.passed_ms = TIMEOUT_MS + RUN_SILENT_MS;
     assert_int_equal(proposed(group), RUN_STEP_UNKNOWN);
-    assert_string_equal(said.detail, "n1 hasn't told how it ended");
+    assert_string_equal(said.detail.whole, "n1 hasn't told how it ended");
     report->programs[0].phase = RUN_STEP_DONE; /* its last word counts */
     assert_int_equal(proposed(group), RUN_STEP_DONE);
     run.steps[0].node_id = 9;
     sight = (struct program_sight){.wall_ms = NOW_MS};
     assert_int_equal(proposed(group), RUN_STEP_UNKNOWN);
-    assert_string_equal(said.detail, "its node has left the group");
+    assert_string_equal(said.detail.whole, "its node has left the group");
 }

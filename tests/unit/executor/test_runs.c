@@ -133,7 +133,8 @@ static bool ends_latched_move(uint64_t ago_ms, enum answers_result answers) {
                              .moment = dns_moment_of(&state->services[0]),
                              .answers.result = answers};
     runs_lead(leading.runs, true, 1);
-    while (readings_run_trouble(&readings, state->runs[0].number)[0] == '\0' && !step_is_done) {
+    while (readings_run_trouble(&readings, state->runs[0].number).whole[0] == '\0' &&
+           !step_is_done) {
         (void)uv_run(&leading.loop, UV_RUN_ONCE);
     }
     runs_close(leading.runs, on_closed, &leading);

@@ -277,6 +277,6 @@ TEST(test_a_targets_words_are_made_clean, PLAYED) {
     }
     const struct step *step = scene_step(scene, 0, DNS);
     assert_int_equal(step->phase, STEP_REFUSED);
-    assert_true(text_is_utf8(step->detail, strlen(step->detail)));
-    assert_true(step->detail[0] != '\0');
+    assert_true(text_is_utf8(step->detail.whole, strlen(step->detail.whole)));
+    assert_true(step->detail.whole[0] != '\0');
 }

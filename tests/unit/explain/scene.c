@@ -54,7 +54,6 @@ static const char *or_empty(const char *text) {
 
 static struct inspection reading_of(const struct facts *facts, struct target_facts target) {
     struct inspection reading = {.epoch = facts->state->services[0].epoch, .facts = target};
-    (void)TEXT_COPY(reading.words, or_empty(target.words));
     (void)TEXT_COPY(reading.points_to, or_empty(target.points_to));
     (void)TEXT_COPY(reading.ttl, or_empty(target.ttl));
     return reading;
@@ -122,7 +121,6 @@ void scene_read_copies(struct facts *facts, uint32_t capacity, uint32_t region,
         if (copies.known && copies.read_ms == 0) {
             reading->facts.read_ms = facts->now_ms;
         }
-        (void)TEXT_COPY(reading->words, or_empty(copies.words));
         (void)TEXT_COPY(reading->manager, or_empty(copies.manager));
     }
 }
@@ -131,19 +129,19 @@ void scene_read_backup(struct facts *facts, struct backup_facts listed) {
     struct backup_reading *reading = service_row_backup(scene_row(facts), 0);
     reading->facts = listed;
     (void)TEXT_COPY(reading->key, or_empty(listed.key));
-    (void)TEXT_COPY(reading->trouble, or_empty(listed.trouble));
 }
 
 void scene_trouble_steps(struct facts *facts, uint32_t service, const char *words) {
     (void)scene_row(facts);
     for (uint32_t i = 0; i < STEP_MAX; i++) {
         service_row_set_step_trouble(readings_row(&table, facts->state, service),
-                                     facts->state->services[service].execution.epoch, i, words);
+                                     facts->state->services[service].execution.epoch, i,
+                                     marked_format("%s", words));
     }
 }
 
 void scene_trouble_run(struct facts *facts, uint64_t number, const char *words) {
     (void)scene_row(facts);
     table.run_troubles[0].number = number;
-    (void)TEXT_COPY(table.run_troubles[0].words, words);
+    table.run_troubles[0].words = marked_format("%s", words);
 }

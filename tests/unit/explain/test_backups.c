@@ -41,8 +41,7 @@ static void list(uint64_t age_ms, uint64_t size_bytes) {
                                    .age_ms = age_ms,
                                    .size_bytes = size_bytes,
                                    .usual_size_bytes = 100 * MIB,
-                                   .key = "db/9.gz",
-                                   .trouble = ""};
+                                   .key = "db/9.gz"};
 }
 
 static void keep_concern(void *context, const struct concern *concern) {
@@ -87,9 +86,9 @@ TEST(test_small_is_under_min_size_or_empty, SHOWN) {
 }
 
 TEST(test_without_a_listing_no_page_ends, SHOWN) {
-    listed = (struct backup_facts){.key = "", .trouble = ""};
+    listed = (struct backup_facts){.key = ""};
     assert_false(can_tell(ALARM_BACKUP_LATE) || can_tell(ALARM_BACKUP_UNREAD));
-    listed.trouble = "timed out";
+    listed.trouble = marked_format("timed out");
     assert_false(can_tell(ALARM_BACKUP_LATE) || can_tell(ALARM_BACKUP_SMALL));
     assert_true(can_tell(ALARM_BACKUP_UNREAD));
     assert_string_equal(page(ALARM_BACKUP_LATE), "");

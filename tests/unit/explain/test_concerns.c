@@ -143,9 +143,10 @@ TEST(test_overrides, SHOWN) {
 }
 
 static void find_foreign_change(struct facts *facts, enum target_remedy remedy) {
-    scene_read_targets(facts, (struct target_facts){.result = TARGET_FOREIGN,
-                                                    .words = "a repair would change: A 1, A 2",
-                                                    .remedy = remedy});
+    scene_read_targets(facts,
+                       (struct target_facts){.result = TARGET_FOREIGN,
+                                             .words = MARKED_OF("a repair would change: A 1, A 2"),
+                                             .remedy = remedy});
 }
 
 TEST(test_foreign_change, SHOWN) {
@@ -170,7 +171,7 @@ static void refuse_dns(enum step_cause cause, const char *why, struct facts *ret
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_int_equal(group_do(&group, group_next_step(&group, 0)), CORE_OK);
     struct command_step refusal = {.step = 1, .outcome = STEP_REFUSED, .cause = cause};
-    (void)TEXT_COPY(refusal.detail, why);
+    refusal.detail = marked_format("%s", why);
     assert_int_equal(group_step(&group, COMMAND_OUTCOME, &refusal), CORE_OK);
     scene_facts(&group, LEADER_PLACE, ret);
 }
@@ -237,7 +238,7 @@ TEST(test_the_cause_chooses_the_advice, SHOWN) {
     struct step *step = &group_service(&group)->execution.steps[1];
     for (size_t i = 0; i < ARRAY_LENGTH(cases); i++) {
         step->cause = cases[i].cause;
-        (void)TEXT_COPY(step->detail, cases[i].detail);
+        step->detail = marked_format("%s", cases[i].detail);
         keep(document_status(&facts));
         expect_text("concerns.0.command", cases[i].command);
         assert_null(strstr(json_string_value(at("concerns.0.text")), "noctuactl"));
@@ -293,7 +294,7 @@ TEST(test_a_cure_skips_what_would_refuse_it, SHOWN) {
 }
 
 static const struct target_facts immovable = {.result = TARGET_IMMOVABLE,
-                                              .words = "no move to us-west-2"};
+                                              .words = MARKED_OF("no move to us-west-2")};
 
 /* Nobody has changed anything, and only the zone's owner can mend it. */
 TEST(test_records_that_can_not_be_moved, SHOWN) {
@@ -378,7 +379,7 @@ static bool is_short_of_capacity(const struct facts *facts) {
 }
 
 TEST(test_too_little_capacity, SHOWN) {
-    struct copies_facts copies = {.known = true, .ready = 5, .read_ms = 1, .words = ""};
+    struct copies_facts copies = {.known = true, .ready = 5, .read_ms = 1};
     struct facts facts;
     struct spec_service *spec = &group.state->spec.services[0];
     spec_add_capacity(&group.state->spec, "app")->replicas = 12;
@@ -389,16 +390,16 @@ TEST(test_too_little_capacity, SHOWN) {
     assert_true(is_short_of_capacity(with_copies(&facts, copies)));
     spec->capacity[0].replicas = 5; /* fewer will do */
     assert_false(is_short_of_capacity(with_copies(&facts, copies)));
-    copies = (struct copies_facts){.words = "not read yet"};
+    copies = (struct copies_facts){.words = MARKED_OF("not read yet")};
     assert_false(is_short_of_capacity(with_copies(&facts, copies)));
-    copies = (struct copies_facts){.read_ms = 1, .words = "no answer"};
+    copies = (struct copies_facts){.read_ms = 1, .words = MARKED_OF("no answer")};
     assert_true(is_short_of_capacity(with_copies(&facts, copies)));
     (void)TEXT_COPY(spec->capacity[0].name, "another");
     assert_false(is_short_of_capacity(with_copies(&facts, copies)));
 }
 
 TEST(test_a_standby_that_is_raised_early, SHOWN) {
-    struct copies_facts copies = {.known = true, .asked = 12, .read_ms = 1, .words = ""};
+    struct copies_facts copies = {.known = true, .asked = 12, .read_ms = 1};
     struct facts facts;
     struct spec_capacity *app = spec_add_capacity(&group.state->spec, "app");
     app->replicas = 12;
@@ -437,8 +438,7 @@ TEST(test_a_cold_standby_that_starts_early_is_still_offered, SHOWN) {
 
 /* All 13 copies came: the peak of 12, and a tenth to spare. */
 TEST(test_a_number_that_is_set_back, SHOWN) {
-    struct copies_facts copies = {
-        .known = true, .asked = 2, .read_ms = 1, .words = "", .manager = "argocd"};
+    struct copies_facts copies = {.known = true, .asked = 2, .read_ms = 1, .manager = "argocd"};
     struct facts facts;
     (void)spec_add_capacity(&group.state->spec, "app");
     group_service(&group)->peaks[0] = 13;
@@ -471,8 +471,7 @@ TEST(test_a_number_that_is_set_back, SHOWN) {
 
 /* After a move of an old release, the state says that it asked for no replicas. */
 TEST(test_an_upgrade_does_not_page_for_an_old_move, SHOWN) {
-    struct copies_facts copies = {
-        .known = true, .asked = 2, .read_ms = 1, .words = "", .epoch = UINT64_MAX};
+    struct copies_facts copies = {.known = true, .asked = 2, .read_ms = 1, .epoch = UINT64_MAX};
     struct facts facts;
     (void)spec_add_capacity(&group.state->spec, "app");
     group.state->spec.services[0].capacity[0].replicas = 6;
@@ -509,13 +508,13 @@ TEST(test_runs, SHOWN) {
                      "noctuactl runs approve 7 --step 1"});
     expect_text("concerns.0.alarm", "run_waits");
     run->phase = RUN_STOPPED;
-    (void)TEXT_COPY(run->steps[0].detail, "nobody answered");
+    run->steps[0].detail = marked_format("nobody answered");
     show_status(0);
     EXPECT_CONCERNS({"RUNBOOK FAILED", "nocturnal", "restore, step 1 (approve): nobody answered",
                      "noctuactl runs 7"});
     expect_text("concerns.0.alarm", "run_failed");
     run->scheduled = true;
-    (void)TEXT_COPY(run->steps[0].detail, "the service moved meanwhile");
+    run->steps[0].detail = marked_format("the service moved meanwhile");
     show_status(0);
     expect_concerns(NULL, 0);
     run->scheduled = false;

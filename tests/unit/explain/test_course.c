@@ -393,7 +393,7 @@ TEST(test_users_may_be_where_a_zone_points, SHOWN) {
     scene_facts(&group, LEADER_PLACE, &facts);
     for (size_t i = 0; i < ARRAY_LENGTH(zones); i++) {
         scene_read_targets(&facts, (struct target_facts){.result = TARGET_FOREIGN,
-                                                         .words = "edited",
+                                                         .words = MARKED_OF("edited"),
                                                          .remedy = TARGET_REMEDY_REPAIR,
                                                          .points_to = zones[i].points_to});
         keep(document_status(&facts));

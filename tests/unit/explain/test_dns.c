@@ -29,8 +29,8 @@ static void begin(void) {
     group_report(&group, EVERYBODY, all_up);
     scene_facts(&group, LEADER_PLACE, &facts);
     checks = (struct set_checks){.read_ms = facts.now_ms};
-    answers = (struct dns_answers){.result = ANSWERS_RIGHT, .words = "what"};
-    zone = object = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
+    answers = (struct dns_answers){.result = ANSWERS_RIGHT, .words = MARKED_OF("what")};
+    zone = object = (struct target_facts){.result = TARGET_RIGHT};
     latch = (struct latch_facts){.write_error = "", .checks_problem = "", .checks_error = ""};
 }
 
@@ -92,12 +92,12 @@ TEST(test_a_preview_warns_of_records_that_cannot_follow, SHOWN) {
         struct target_facts zone;
         size_t warnings;
     } rows[] = {
-        {{.result = TARGET_UNREADABLE, .words = "why"}, 1},
-        {{.result = TARGET_IMMOVABLE, .words = "why"}, 1},
-        {{.result = TARGET_FOREIGN, .words = "why", .remedy = TARGET_REMEDY_ADOPT}, 1},
-        {{.result = TARGET_FOREIGN, .words = "why", .remedy = TARGET_REMEDY_EDIT}, 1},
-        {{.result = TARGET_FOREIGN, .words = "why", .remedy = TARGET_REMEDY_REPAIR}, 0},
-        {{.result = TARGET_RIGHT, .words = ""}, 0},
+        {{.result = TARGET_UNREADABLE, .words = MARKED_OF("why")}, 1},
+        {{.result = TARGET_IMMOVABLE, .words = MARKED_OF("why")}, 1},
+        {{.result = TARGET_FOREIGN, .words = MARKED_OF("why"), .remedy = TARGET_REMEDY_ADOPT}, 1},
+        {{.result = TARGET_FOREIGN, .words = MARKED_OF("why"), .remedy = TARGET_REMEDY_EDIT}, 1},
+        {{.result = TARGET_FOREIGN, .words = MARKED_OF("why"), .remedy = TARGET_REMEDY_REPAIR}, 0},
+        {{.result = TARGET_RIGHT}, 0},
     };
     begin();
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
@@ -183,7 +183,7 @@ TEST(test_health_checks_of_record_sets, SHOWN) {
     group.state->spec.services[0].records[0].routing = ROUTING_WEIGHTED;
     assert_null(ready_row("record health"));
     for (enum set_check_result result = SET_CHECK_PASSES; result <= SET_CHECK_FAILS; result++) {
-        checks.regions[WEST] = (struct set_check){result, "why"};
+        checks.regions[WEST] = (struct set_check){result, MARKED_OF("why")};
         expect_row("record health", results[result], "us-west-2, why");
         show_plan(EXECUTION_SWITCHOVER, 0);
         assert_int_equal(json_array_size(at("warnings")), result == SET_CHECK_FAILS);
@@ -191,8 +191,8 @@ TEST(test_health_checks_of_record_sets, SHOWN) {
     group.state->spec.services[0].policy.switchover_needs_dns = true;
     show_plan(EXECUTION_SWITCHOVER, 0);
     assert_int_equal(preview.failing, GATE_BIT(GATE_TARGET_READY));
-    checks =
-        (struct set_checks){.read_ms = facts.now_ms, .regions[EAST] = {SET_CHECK_FAILS, "why"}};
+    checks = (struct set_checks){.read_ms = facts.now_ms,
+                                 .regions[EAST] = {SET_CHECK_FAILS, MARKED_OF("why")}};
     expect_row("record health", "warning", "us-east-1, why");
 }
 
@@ -313,7 +313,8 @@ TEST(test_advice_about_an_own_zone_names_its_servers, SHOWN) {
     spec_make_zone_own(&group.state->spec.services[0].zones[0]);
     answers.has_weakness = true;
     expect_row("dns answers", "warning", "what");
-    answers = (struct dns_answers){.result = ANSWERS_ELSEWHERE, .may_lag = true, .words = "what"};
+    answers = (struct dns_answers){
+        .result = ANSWERS_ELSEWHERE, .may_lag = true, .words = MARKED_OF("what")};
     keep(document_status(look()));
     expect_part(at("concerns.0.text"), "gets the zone from the primary");
     zone.result = TARGET_UNREADABLE;

@@ -356,7 +356,7 @@ TEST(test_an_old_side_is_not_adopted_unwarned, SHOWN_WITH_SET) {
     keep(document_plan(&facts, &preview));
     assert_true(json_is_null(at("loss")));
     scene_read_targets(&facts, (struct target_facts){.result = TARGET_FOREIGN,
-                                                     .words = "the old side is up",
+                                                     .words = MARKED_OF("the old side is up"),
                                                      .of_old_side = true});
     keep(document_plan(&facts, &preview));
     assert_text_equal(json_string_value(json_object_get(at("loss"), "text")), golden(1));

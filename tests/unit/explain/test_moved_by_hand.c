@@ -35,7 +35,7 @@ static struct facts facts;
 static void point_records_to(const char *region) {
     scene_facts(&group, LEADER_PLACE, &facts);
     scene_read_targets(&facts, (struct target_facts){.result = TARGET_ELSEWHERE,
-                                                     .words = CHANGED,
+                                                     .words = MARKED_OF(CHANGED),
                                                      .remedy = TARGET_REMEDY_REPAIR,
                                                      .points_to = region});
 }

@@ -38,7 +38,8 @@ static bool look(void) {
     const struct execution *execution = group_execution(&group);
     for (uint32_t i = 0; i < execution->step_count; i++) {
         if (execution->steps[i].kind == STEP_DNS) {
-            service_row_set_step_trouble(scene_row(&facts), execution->epoch, i, trouble);
+            service_row_set_step_trouble(scene_row(&facts), execution->epoch, i,
+                                         marked_format("%s", trouble));
         }
     }
     bool has_news =
@@ -52,23 +53,24 @@ static bool look(void) {
 }
 
 static void answer(enum answers_result result) {
-    answers = (struct dns_answers){group.now_ms, result, .words = "leads somewhere"};
+    answers = (struct dns_answers){group.now_ms, result, .words = MARKED_OF("leads somewhere")};
 }
 
 static void request(enum served_result result) {
-    served = (struct served_facts){.result = result, .asked_ms = group.now_ms, .words = "503"};
+    served = (struct served_facts){
+        .result = result, .asked_ms = group.now_ms, .words = MARKED_OF("503")};
 }
 
 static void read_records(bool are_right) {
     zone = (struct target_facts){.result = are_right ? TARGET_RIGHT : TARGET_FOREIGN,
                                  .read_ms = group.now_ms,
-                                 .words = are_right ? "" : ELSEWHERE,
+                                 .words = marked_format("%s", are_right ? "" : ELSEWHERE),
                                  .points_to = are_right ? "" : "us-east-1"};
 }
 
 static void change_leader(void) {
     memory = (struct outage_memory){0};
-    zone = (struct target_facts){.result = TARGET_NOT_READ, .words = ""};
+    zone = (struct target_facts){.result = TARGET_NOT_READ};
     answers = (struct dns_answers){.result = answers.result == ANSWERS_OFF ? ANSWERS_OFF
                                                                            : ANSWERS_NOT_YET};
     trouble = "";
@@ -135,7 +137,7 @@ TEST(test_wrong_answers_keep_the_outage_open_after_the_step_is_done, SHOWN) {
     answer(ANSWERS_ELSEWHERE);
     assert_true(look());
     expect_text("outages.0.unserved", "leads somewhere");
-    (void)TEXT_COPY(answers.words, "leads \xff elsewhere");
+    answers.words = marked_format("leads \xff elsewhere");
     assert_false(look());
     pass(10 * SECOND);
     assert_true(look());
@@ -327,10 +329,13 @@ TEST(test_records_that_were_changed_by_hand_end_the_outage_when_they_are_read, S
 
 TEST(test_after_a_refused_step_the_records_must_be_as_the_spec_says, SHOWN) {
     switch_to_west(ANSWERS_OFF);
-    const struct command_step refused = {
-        .step = 1, .outcome = STEP_REFUSED, .cause = STEP_CAUSE_NO_FENCE, .detail = "no fence"};
+    const struct command_step refused = {.step = 1,
+                                         .outcome = STEP_REFUSED,
+                                         .cause = STEP_CAUSE_NO_FENCE,
+                                         .detail = MARKED_OF("no fence")};
     assert_int_equal(group_step(&group, COMMAND_OUTCOME, &refused), CORE_OK);
-    zone = (struct target_facts){.result = TARGET_FOREIGN, .words = "somebody's address"};
+    zone =
+        (struct target_facts){.result = TARGET_FOREIGN, .words = MARKED_OF("somebody's address")};
     expect_open();
     expect_text("outages.0.held_error", "no fence");
     read_records(true);

@@ -177,7 +177,7 @@ TEST(status_cautions_only_if_users_are_known_to_fail, SHOWN) {
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
         scene_read_served(&facts, (struct served_facts){.result = rows[i].result,
                                                         .asked_ms = facts.now_ms - 5,
-                                                        .words = "why"});
+                                                        .words = MARKED_OF("why")});
         keep(document_service(&facts, 0));
         expect_text("users.result", rows[i].word);
         expect_text("users.text", rows[i].text);
@@ -190,7 +190,8 @@ TEST(one_good_answer_among_many_errors_does_not_speak_for_all_users, SHOWN) {
     begin();
     group.errors[EAST] = ERRORS_MANY;
     (void)group_run(&group, EVERYBODY, all_up, 5, 1000, NULL);
-    scene_read_served(&facts, (struct served_facts){.result = SERVED_YES, .words = "why"});
+    scene_read_served(&facts,
+                      (struct served_facts){.result = SERVED_YES, .words = MARKED_OF("why")});
     keep(document_service(&facts, 0));
     expect_text("users.text", "Many probes fail, but this request was served: why.");
 }

@@ -395,8 +395,8 @@ TEST(test_services_compete_for_room, WELL) {
 
 TEST(test_a_peak_that_was_never_read, WELL) {
     struct spec_capacity *app = spec_add_capacity(&group.state->spec, "app");
-    copies[EAST] = (struct copies_facts){.read_ms = 1, .words = "Forbidden"};
-    copies[WEST] = (struct copies_facts){.known = true, .asked = 2, .ready = 2, .words = ""};
+    copies[EAST] = (struct copies_facts){.read_ms = 1, .words = MARKED_OF("Forbidden")};
+    copies[WEST] = (struct copies_facts){.known = true, .asked = 2, .ready = 2};
     assert_true(is_ready());
     expect_row("peak app", "warning", golden(1));
     app->replicas = 12;
@@ -405,19 +405,18 @@ TEST(test_a_peak_that_was_never_read, WELL) {
     group_service(&group)->peaks[0] = 13;
     assert_true(is_ready());
     expect_row("peak app", "warning", golden(2));
-    copies[EAST] = (struct copies_facts){.known = true, .asked = 12, .ready = 12, .words = ""};
+    copies[EAST] = (struct copies_facts){.known = true, .asked = 12, .ready = 12};
     expect_no_doubt(); /* that a move will raise copies is no warning */
     copies[WEST].caution = "the quota is small";
     copies[WEST].lacks_ready = true;
-    copies[WEST].words = "no answer";
+    copies[WEST].words = marked_format("no answer");
     assert_true(is_ready());
     expect_row("raise app", "warning", "in us-west-2, the quota is small");
     expect_row("capacity app", "warning", golden(3));
 }
 
 static void run_copies(uint32_t region, uint32_t asked, uint32_t ready) {
-    copies[region] =
-        (struct copies_facts){.known = true, .asked = asked, .ready = ready, .words = ""};
+    copies[region] = (struct copies_facts){.known = true, .asked = asked, .ready = ready};
 }
 
 TEST(test_each_caution_has_its_row, WELL) {
@@ -511,7 +510,7 @@ TEST(test_a_restart_that_would_be_refused, WELL) {
     struct spec_service *service = &group.state->spec.services[0];
     struct spec_capacity *app = spec_add_capacity(&group.state->spec, "app");
     const struct copies_facts single = {
-        .known = true, .asked = 1, .ready = 1, .words = "", .restart = {.at_once = 3}};
+        .known = true, .asked = 1, .ready = 1, .restart = {.at_once = 3}};
     app->replicas = 1;
     service->runbook_count = 1;
     service->runbooks[0] =

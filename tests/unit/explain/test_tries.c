@@ -28,8 +28,8 @@ static struct spec_capacity *add_app(void) {
     app->has_standby = true;
     app->replicas = 3;
     answers = ANSWERS_RIGHT;
-    copies = (struct copies_facts){.known = true, .read_ms = 1, .words = ""};
-    zone = (struct target_facts){.result = TARGET_RIGHT, .words = ""};
+    copies = (struct copies_facts){.known = true, .read_ms = 1};
+    zone = (struct target_facts){.result = TARGET_RIGHT};
     return app;
 }
 
@@ -49,7 +49,7 @@ TEST(test_a_try_leaves_alone_a_standby_that_somebody_has_raised, SHOWN) {
     copies.least = 0;
     copies.asked = 3;
     expect_obstacle(EXECUTION_TRY, "an autoscaler still runs 3");
-    copies = (struct copies_facts){.read_ms = 1, .words = "forbidden"};
+    copies = (struct copies_facts){.read_ms = 1, .words = MARKED_OF("forbidden")};
     expect_obstacle(EXECUTION_TRY, "can't be read: forbidden");
     copies.read_ms = 0;
     expect_obstacle(EXECUTION_TRY, "hasn't been read yet");

@@ -53,11 +53,11 @@ static bool answer(void *context, const struct stub_request *request, struct buf
     return true;
 }
 
-static void on_outcome(void *context, enum message_outcome outcome, const char *words) {
+static void on_outcome(void *context, enum message_outcome outcome, struct marked_text words) {
     struct scene *scene = context;
     scene->late += outcome == MESSAGE_LATE;
     scene->outcome = outcome;
-    (void)TEXT_COPY(scene->words, words);
+    (void)TEXT_COPY(scene->words, words.whole);
     scene->done = message_outcome_is_final(outcome);
 }
 
@@ -554,10 +554,10 @@ TEST(refusal_for_now_is_tried_again_beside_one_for_good, setup, teardown) {
     assert_non_null(strstr(scene->words, "b@x.org is refused"));
 }
 
-static void on_first_mail(void *context, enum message_outcome outcome, const char *words) {
+static void on_first_mail(void *context, enum message_outcome outcome, struct marked_text words) {
     (void)context;
     assert_true(outcome == MESSAGE_SENT ||
-                (outcome == MESSAGE_PARTLY && strstr(words, "b@x.org") != NULL));
+                (outcome == MESSAGE_PARTLY && strstr(words.whole, "b@x.org") != NULL));
 }
 
 TEST(slow_address_holds_up_no_other_one, setup, teardown) {

@@ -40,12 +40,14 @@ static struct inspection *read_zone(uint32_t service, const char *words) {
     *zone = (struct inspection){.spec_index = group.state->spec_index,
                                 .epoch = group.state->services[service].epoch,
                                 .facts.result = TARGET_ELSEWHERE};
-    (void)TEXT_COPY(zone->words, words);
+    zone->facts.words = marked_format("%s", words);
     return zone;
 }
 
 static const char *words_of(uint32_t service, const char *zone) {
-    return readings_target(table, group.state, service, zone).words;
+    static struct marked_text words;
+    words = readings_target(table, group.state, service, zone).words;
+    return words.whole;
 }
 
 static void swap_services(void) {
@@ -111,11 +113,12 @@ TEST(test_a_move_outdates_the_readings_of_its_service, TABLE) {
     (void)read_zone(0, "of nocturnal");
     (void)read_zone(1, "of shop");
     service_row_set_step_trouble(readings_row(table, group.state, 0),
-                                 group.state->services[0].execution.epoch, 0, "no answer");
-    assert_string_equal(readings_step_trouble(table, group.state, 0, 0), "no answer");
+                                 group.state->services[0].execution.epoch, 0,
+                                 marked_format("no answer"));
+    assert_string_equal(readings_step_trouble(table, group.state, 0, 0).whole, "no answer");
     assert_int_equal(group_move(&group, "us-west-2", EXECUTION_FAILOVER, 0), CORE_OK);
     assert_string_equal(words_of(0, "Z1"), "not read yet");
-    assert_string_equal(readings_step_trouble(table, group.state, 0, 0), "");
+    assert_string_equal(readings_step_trouble(table, group.state, 0, 0).whole, "");
     assert_string_equal(words_of(1, "Z1"), "of shop");
 }
 
@@ -125,7 +128,7 @@ TEST(test_a_new_leader_awaits_readings_and_a_follower_does_not, TABLE) {
     readings_forget(table);
     assert_string_equal(words_of(0, "Z1"), "not read yet");
     assert_false(readings_add_name_findings(table, group.state, 0, &findings));
-    assert_string_equal(readings_target(&readings_none, group.state, 0, "Z1").words,
+    assert_string_equal(readings_target(&readings_none, group.state, 0, "Z1").words.whole,
                         "only the leader reads it");
     assert_true(readings_add_name_findings(&readings_none, group.state, 0, &findings));
 }

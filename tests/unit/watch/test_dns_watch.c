@@ -201,7 +201,8 @@ TEST(test_each_name_server_of_an_own_zone_counts) {
         assert_int_equal(found.left_regions & 3, rows[i].result == ANSWERS_RIGHT ? 1u << WEST : 0);
         assert_int_equal(found.has_weakness,
                          rows[i].result == ANSWERS_RIGHT && rows[i].weakness != NULL);
-        assert_true(rows[i].weakness == NULL || strstr(found.words, rows[i].weakness) != NULL);
+        assert_true(rows[i].weakness == NULL ||
+                    strstr(found.words.whole, rows[i].weakness) != NULL);
     }
 }
 

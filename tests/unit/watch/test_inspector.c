@@ -61,7 +61,7 @@ TEST(test_what_somebody_else_changed, PLAYED) {
     scene_answer(scene, scene_read(scene));
     assert_int_equal(found(&looking)->facts.result, TARGET_FOREIGN);
     assert_int_equal(found(&looking)->facts.remedy, TARGET_REMEDY_REPAIR);
-    assert_non_null(strstr(found(&looking)->words, "198.51.100.7"));
+    assert_non_null(strstr(found(&looking)->facts.words.whole, "198.51.100.7"));
     end(&looking);
 }
 
@@ -96,7 +96,7 @@ TEST(test_records_of_another_region, PLAYED) {
     scene_answer(scene, scene_read(scene));
     assert_int_equal(found(&looking)->facts.result, TARGET_ELSEWHERE);
     assert_string_equal(found(&looking)->points_to, "us-west-2");
-    assert_string_equal(found(&looking)->words, "records still point to us-west-2");
+    assert_string_equal(found(&looking)->facts.words.whole, "records still point to us-west-2");
     assert_int_equal(found(&looking)->facts.remedy, TARGET_REMEDY_REPAIR);
     end(&looking);
 }
@@ -129,7 +129,7 @@ TEST(test_a_released_step_of_a_zone_that_cannot_be_read, PLAYED) {
     begin(&looking, scene);
     scene_fail_read(scene, scene_read(scene), ERROR_UNAVAILABLE, "nobody answers");
     assert_int_equal(found(&looking)->facts.result, TARGET_ELSEWHERE);
-    assert_string_equal(found(&looking)->words,
+    assert_string_equal(found(&looking)->facts.words.whole,
                         "records may still point to us-east-1 (nobody answers)");
     end(&looking);
 }
@@ -144,7 +144,7 @@ TEST(test_elsewhere_without_a_fence, PLAYED) {
     assert_int_equal(found(&looking)->facts.result, TARGET_FOREIGN);
     assert_string_equal(found(&looking)->points_to, "us-west-2");
     assert_int_equal(found(&looking)->facts.remedy, TARGET_REMEDY_ADOPT);
-    assert_non_null(strstr(found(&looking)->words, "us-west-2, and the fence is gone"));
+    assert_non_null(strstr(found(&looking)->facts.words.whole, "us-west-2, and the fence is gone"));
     end(&looking);
 }
 
@@ -259,7 +259,8 @@ TEST(test_a_fence_that_is_newer_than_the_group, PLAYED) {
     scene_answer(scene, scene_read(scene));
     assert_int_equal(found(&looking)->facts.result, TARGET_FOREIGN);
     assert_true(found(&looking)->facts.is_newer);
-    assert_non_null(strstr(found(&looking)->words, "newer than the group (epoch 9, here 1)"));
+    assert_non_null(
+        strstr(found(&looking)->facts.words.whole, "newer than the group (epoch 9, here 1)"));
     inspector_add_fences(looking.inspector, &input);
     assert_int_equal(input.fence_epochs[0], 9);
     assert_int_equal(input.fence_epochs[1], 0);
@@ -350,7 +351,7 @@ TEST(test_a_fence_that_vanishes_again, PLAYED) {
     scene->group.state->services[0].set_fence_restored = true;
     scene_answer(scene, begin_with_a_set(&looking, scene, NULL));
     assert_int_equal(found_of_set(&looking)->facts.remedy, TARGET_REMEDY_SPEC);
-    assert_non_null(strstr(found_of_set(&looking)->words, "`steer: primary`"));
+    assert_non_null(strstr(found_of_set(&looking)->facts.words.whole, "`steer: primary`"));
     end(&looking);
 }
 
@@ -363,7 +364,7 @@ TEST(test_a_set_with_the_fence_of_another_service, PLAYED) {
     fence_format(read->target->fence, s->cluster, "admin/1.1/1");
     scene_answer(scene, read);
     assert_int_equal(found_of_set(&looking)->facts.remedy, TARGET_REMEDY_SPEC);
-    assert_string_equal(found_of_set(&looking)->words,
+    assert_string_equal(found_of_set(&looking)->facts.words.whole,
                         "the set has the fence of admin, and only one service can steer a set: "
                         "write `steer: none` in `mongo` of nocturnal");
     end(&looking);
@@ -390,7 +391,7 @@ TEST(test_the_old_side_of_a_forced_config, PLAYED) {
     scene_answer(scene, begin_with_a_set(&looking, scene, ADOPTED_FENCE));
     assert_int_equal(found_of_set(&looking)->facts.result, TARGET_FOREIGN);
     assert_int_equal(found_of_set(&looking)->facts.remedy, TARGET_REMEDY_INVESTIGATE);
-    assert_non_null(strstr(found_of_set(&looking)->words, "older than the forced one"));
+    assert_non_null(strstr(found_of_set(&looking)->facts.words.whole, "older than the forced one"));
     assert_int_equal(found(&looking)->facts.result, TARGET_RIGHT);
     end(&looking);
 }

@@ -64,7 +64,7 @@ static void survey(void) {
 
 /* The zone has an AAAA record that the spec doesn't move. */
 static void answer(bool is_whole) {
-    static struct driver_reading reading = {.obstacle = "no state"};
+    static struct driver_reading reading = {.obstacle = MARKED_OF("no state")};
     struct zone_set sets[] = {
         {.name = "nocturnal.com", .type = "AAAA", .identifier = "", .values = "::1"},
         {.name = "nocturnal.com", .type = "SOA", .identifier = "", .values = ""}};

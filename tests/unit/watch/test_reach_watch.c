@@ -69,15 +69,16 @@ static const struct driver_ops played_latch = {.read = played_read,
 static void answer_last(void) {
     static const struct driver_reading reading;
     const struct capacity_seen seen = {.holds = !node.may_not_write,
-                                       .words = "AccessDenied",
+                                       .words = MARKED_OF("AccessDenied"),
                                        .lacks_rights = node.may_not_write && node.rehearses,
-                                       .warning = "cannot patch"};
+                                       .warning = MARKED_OF("cannot patch")};
     const struct error *error = node.failure.code == ERROR_OK ? NULL : &node.failure;
     struct asked asked = node.asked[--node.asked_count];
     if (asked.on_read != NULL) {
         asked.on_read(asked.context, error, error == NULL ? &reading : NULL);
     } else if (asked.on_tested != NULL) {
-        asked.on_tested(asked.context, error, error == NULL && !seen.holds ? seen.words : NULL);
+        asked.on_tested(asked.context, error,
+                        error == NULL && !seen.holds ? seen.words.whole : NULL);
     } else {
         asked.on_look(asked.context, error, error == NULL ? &seen : NULL);
     }

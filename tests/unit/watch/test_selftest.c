@@ -64,7 +64,7 @@ static void read_zone(struct driver *driver, const struct driver_target *target,
     reading->zone.listing = target->zone.listing == LISTING_NONE ? NULL : &listing;
     (void)TEXT_COPY(reading->fence, text_at(target));
     reading->fence_present = reading->fence[0] != '\0';
-    (void)TEXT_COPY(reading->obstacle, test.record[0] == '\0' ? "no record" : "");
+    reading->obstacle = marked_format("%s", test.record[0] == '\0' ? "no record" : "");
     reading->state.size_bytes = (uint32_t)sprintf(
         (char *)reading->state.bytes,
         "<ResourceRecordSets><ResourceRecordSet><Name>" ID "." FENCE_NAME

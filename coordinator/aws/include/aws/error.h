@@ -24,8 +24,9 @@ enum aws_error_class {
 
 struct aws_error {
     enum aws_error_class class;
-    char code[64];     /* "InvalidChangeBatch"; "" when the reply names none */
-    char message[256]; /* the service's message; for InvalidChangeBatch, its first two */
+    char code[64];       /* "InvalidChangeBatch"; "" when the reply names none */
+    char message[256];   /* the service's message; for InvalidChangeBatch, its first two */
+    uint16_t own_length; /* of "HTTP status 503: ", if the message begins like that */
 };
 
 /* Parses and classifies an error reply in XML. `status` is the HTTP status, and isn't 2xx. `body`
@@ -35,6 +36,9 @@ void aws_error_read(long status, const char *body, size_t size_bytes, struct aws
  * services: a JSON reply to their requests comes from a proxy. */
 void aws_error_read_json(long status, const char *body, size_t size_bytes,
                          struct aws_error *ret_error);
+
+/* Returns "CODE: MESSAGE". */
+struct marked_text aws_error_words(const struct aws_error *error);
 
 /* Returns Noctua's error code for a class. ERROR_UNAVAILABLE is the only result that is worth a
  * retry. */

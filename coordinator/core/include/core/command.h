@@ -8,6 +8,7 @@
 
 #include <stdint.h>
 
+#include "base/marked_text.h"
 #include "core/database.h"
 #include "core/state.h"
 
@@ -197,7 +198,7 @@ struct command_step {
     char fence[FENCE_SIZE];
     /* For ACCEPTED: the id that the target gave to the change. */
     char change_id[CHANGE_ID_SIZE];
-    char detail[REASON_SIZE];
+    struct marked_text detail;
     /* For INTENT: the state that the target has now, and the state that the step will give it. */
     struct blob before, after;
     uint32_t left_out_count;
@@ -309,7 +310,7 @@ struct command_run_step {
      * the node `node_id` with the boot number `boot`. A boot number identifies one start of a
      * daemon. */
     uint64_t node_id, boot;
-    char detail[REASON_SIZE];
+    struct marked_text detail;
     /* The move that the step begins. It is used only if `phase` is STARTED and the step moves the
      * service. */
     struct command_move move;

@@ -6,6 +6,7 @@
 
 #include <stdint.h>
 
+#include "base/marked_text.h"
 #include "core/limits.h"
 
 /* The highest failure threshold that `dns prepare` sets. The rule for moves and the ledger count on
@@ -73,7 +74,7 @@ struct dns_answers {
     uint32_t left_regions;
     /* The first values of the answer, with one on each line, or "" if there was no answer. */
     char values[DNS_NAME_SIZE];
-    char words[REASON_SIZE];
+    struct marked_text words;
 };
 
 /* The status of the Route 53 health check of a DNS record set. The values are ordered from best to
@@ -89,7 +90,7 @@ enum set_check_result {
 /* Route 53's health check of a weighted or failover record set. */
 struct set_check {
     enum set_check_result result;
-    char words[REASON_SIZE];
+    struct marked_text words;
 };
 
 struct set_checks {

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/marked_text.h"
 #include "core/gate.h"
 #include "core/limits.h"
 #include "core/mongo.h"
@@ -206,7 +207,7 @@ struct step {
     /* The id that the target gave to the change when it accepted the request. It comes from the
      * step's last ACCEPTED entry. */
     char change_id[CHANGE_ID_SIZE];
-    char detail[REASON_SIZE]; /* the last message from the target */
+    struct marked_text detail; /* the last message from the target */
     uint64_t started_wall_ms, ended_wall_ms;
     /* The index of the log entry that started the step. It is recorded only in executions that have
      * `has_stages` set, and is 0 otherwise. */

@@ -9,6 +9,7 @@
 
 #include <stdint.h>
 
+#include "base/marked_text.h"
 #include "core/command.h"
 #include "core/database.h"
 #include "core/mongo.h"
@@ -113,7 +114,7 @@ struct report_program {
      * The node may also report RUN_STEP_WAITING. It then promises that the
      * program never began, and that only a new log entry can start it. */
     enum run_step_phase phase;
-    char detail[REASON_SIZE];
+    struct marked_text detail;
 };
 
 #define REPORT_PROGRAM_MAX RUN_MAX

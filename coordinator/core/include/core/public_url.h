@@ -6,6 +6,7 @@
 
 #include <stdint.h>
 
+#include "base/marked_text.h"
 #include "core/spec.h"
 
 /* How far a request got. A later value means that the request got further. Nodes send these values
@@ -88,7 +89,7 @@ struct served_facts {
     uint64_t asked_ms; /* when the request began, by CLOCK_BOOTTIME; 0 if there was none */
     /* The result as text for people, such as "example.com answers 200 in us-west-2". The text never
      * has the URL's path, which may hold a token. */
-    char words[REASON_SIZE];
+    struct marked_text words;
 };
 
 /* Where this node's earlier requests of the URL have worked: in no region, only in other regions,

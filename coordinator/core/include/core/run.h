@@ -9,6 +9,7 @@
 
 #include <stdint.h>
 
+#include "base/marked_text.h"
 #include "core/execution.h"
 #include "core/spec.h"
 
@@ -59,7 +60,7 @@ struct run_step {
     uint64_t epoch;
     uint64_t started_wall_ms, ended_wall_ms;
     /* Who approved the step, or why the step failed. */
-    char detail[REASON_SIZE];
+    struct marked_text detail;
     /* The next two fields are for a step that runs a program, from feature level 3 on. */
     /* The log index of the entry that chose the node to run the program, by setting `node_id` and
      * `boot`. It is 0 below feature level 3. */
@@ -202,11 +203,6 @@ const char *run_phase_text(enum run_phase phase);
  * run was ended by a move, by a new spec, or because the service was released. Or its try was
  * interrupted, or was refused at its scheduled time. */
 bool run_gave_way(const struct run *run);
-
-/* Writes the `detail` of a step that runs a program: first Noctua's own words about the program,
- * and then the last line of the program's output. The output may contain a secret, so it must come
- * last (explain/own_words.h). */
-void run_detail_write(char detail[REASON_SIZE], const char *own_words, const char *output);
 
 /* --- run_inputs.c --- */
 

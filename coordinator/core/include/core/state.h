@@ -157,7 +157,7 @@ struct try_record {
     uint64_t start_ms;
     uint32_t copies;
     bool has_failed, is_of_move;
-    char detail[REASON_SIZE]; /* of the try's step `capacity` */
+    struct marked_text detail; /* of the try's step `capacity` */
 };
 
 /* A standby that a try has raised, and that Noctua must lower again. */
@@ -420,7 +420,8 @@ struct event {
      * position is the row's number (core/rule_rows.h). */
     uint64_t lack_rows;
     char actor[ACTOR_SIZE];
-    char detail[REASON_SIZE]; /* a person's reason, or a message from a target */
+    char detail[REASON_SIZE];   /* a person's reason, or a message from a target */
+    uint16_t detail_own_length; /* of a step's or a run's detail, as in struct marked_text */
 };
 
 /* One row of `noctuactl history`. It records a move, the results of the gates when the move was
@@ -554,6 +555,13 @@ struct state {
 /* Whether the group's committed feature level has the feature. */
 static inline bool state_has(const struct state *state, uint32_t feature) {
     return level_has(state->feature_level, feature);
+}
+
+/* Returns a step's detail as an entry, a report or the state may have it. */
+static inline struct marked_text state_fit_detail(const struct state *state,
+                                                  struct marked_text detail) {
+    detail.own_length = state_has(state, FEATURE_OWN_WORDS) ? detail.own_length : 0;
+    return detail;
 }
 
 /* Returns the incarnation that the group writes into the service's fences. It is the group's own,

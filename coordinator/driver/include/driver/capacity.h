@@ -44,7 +44,7 @@ struct driver_copies {
     bool is_stuck;
     /* For people: what keeps new copies from starting, such as a quota. It is "" if no obstacle is
      * known. */
-    char obstacle[256];
+    struct marked_text obstacle;
     /* The name of the tool that last set the number of copies, for messages to people. It is "" if
      * the platform doesn't report that name. */
     char manager[64];
@@ -63,7 +63,7 @@ struct capacity_seen {
     bool holds;
     /* A text for people. It describes the running copies, or says why the requested condition (enum
      * capacity_aim) isn't met. */
-    char words[256];
+    struct marked_text words;
     struct driver_copies copies;
     /* Only for CAPACITY_RAISED: true if the platform has failed to start a copy, and is waiting
      * before it tries again. If the executor repeats its request (capacity_act), the platform tries
@@ -74,7 +74,7 @@ struct capacity_seen {
     bool is_undone;
     /* Only after a dry run (capacity_target.rehearses): why raising the number of copies would
      * fail. It is "" if no reason is known. */
-    char warning[256];
+    struct marked_text warning;
     /* True if the dry run failed because this node lacks a permission. False if `warning` is about
      * the capacity itself. */
     bool lacks_rights;
@@ -162,7 +162,7 @@ void driver_name_pool(struct capacity_seen *seen, enum vcpu_kind kind, const cha
 /* Copies a message from a target, cleaned up as one printable line. */
 void driver_copy_words(char *to, size_t size, const char *words);
 /* Writes a text for people into seen->words. The text begins with the numbers of copies, such as "3
- * asked for, 2 ready". It ends with the argument `more`, such as ", 3 started again". If `more` is
+ * asked for, 2 ready". It ends with our own words `more`, such as ", 3 started again". If `more` is
  * "" and the capacity has an autoscaler, the text ends with the autoscaler's minimum. */
 void driver_describe_copies(struct capacity_seen *seen, const char *more);
 /* Appends a line to seen->caution, the text that tells people what they should check before a

@@ -28,7 +28,7 @@ struct database_seen {
     bool holds;
     /* A text for people. It names the primary, or says why the requested condition (enum
      * database_aim) isn't met. */
-    char words[256];
+    struct marked_text words;
 };
 
 /* Receives the result of `look`. On success `error` is NULL, and on failure `seen` is NULL. Both

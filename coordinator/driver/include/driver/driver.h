@@ -75,7 +75,7 @@ struct driver_reading {
     /* Why a change can't be sent now, or "" if nothing prevents it. In a zone, an obstacle is a
      * record that is missing, or that has a setting which Noctua couldn't write back. If a zone has
      * an obstacle, `state` is empty. */
-    char obstacle[256];
+    struct marked_text obstacle;
     bool obstacle_is_temporary; /* the obstacle may go away by itself */
     union {
         struct zone_reading zone;
@@ -112,7 +112,7 @@ struct driver_sent {
     /* Only for the promotion of a database member: the driver asked the old primary to step down,
      * which may have stopped writes for a while. */
     bool asked_step_down;
-    char message[256]; /* for people; quotes the target's own message if there is one */
+    struct marked_text message; /* for people; quotes the target's own message if there is one */
 };
 
 /* A conditional change: it names the fence and state that the target had when it was read, and the

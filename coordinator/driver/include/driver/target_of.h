@@ -11,8 +11,8 @@
  * name of the service whose fence the set has, and the name of the service that wants to put its
  * own fence there. */
 #define SET_IS_SHARED                                                                              \
-    "the set has the fence of %.63s, and only one service can steer a set: write `steer: none` "   \
-    "in `mongo` of %.63s"
+    "the set has the fence of %-.63s, and only one service can steer a set: write `steer: none` "  \
+    "in `mongo` of %-.63s"
 
 /* Describes a zone of a service, with all the service's records in that zone. */
 void target_of_zone(const struct state *state, uint32_t service, uint32_t zone,

@@ -43,7 +43,7 @@ struct zone_servers {
     /* Until this time of the loop's clock, no query waits for the machine, because it was silent.
      */
     uint64_t silent_until_ms[ZONE_SERVER_MAX];
-    char trouble[REASON_SIZE]; /* why the last fetch of `told` failed; "" if it didn't */
+    struct marked_text trouble; /* why the last fetch of `told` failed; "" if it didn't */
 };
 
 /* Says which name servers this node queries. */

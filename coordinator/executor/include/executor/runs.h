@@ -14,7 +14,7 @@
 #include "driver/driver.h"
 
 /* Receives a description of how the delivery of a message went. */
-typedef void (*runs_message_sent_cb)(void *context, const char *words);
+typedef void (*runs_message_sent_cb)(void *context, struct marked_text words);
 
 struct runs_options {
     uv_loop_t *loop;

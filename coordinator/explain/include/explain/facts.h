@@ -78,7 +78,8 @@ struct receiver_trouble {
 /* The result of sending one message to one receiver. The message was either a test, or was sent by
  * a step of a runbook. */
 struct receiver_answer {
-    char receiver[NAME_SIZE], words[REASON_SIZE];
+    char receiver[NAME_SIZE];
+    struct marked_text words;
     const char *kind;
     bool is_good;
 };
@@ -131,7 +132,7 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     bool repeats_routes;
     /* True if these facts are used to answer a request on the HTTP port. Anybody can read that port
      * without a certificate, so the answer must not include text from other systems
-     * (open_facts.h). */
+     * (shown_text.h). */
     bool for_http;
     struct link_facts links[NODE_MAX]; /* indexed like state->nodes */
     /* Bit n stands for state->nodes[n]. `missing_peers` has the nodes that the key `peers` of this
@@ -156,8 +157,6 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     /* What the leader has read of outside systems. It is never NULL: on any other node, it points
      * to `readings_none`. The functions facts_read_* below give its values. */
     const struct readings *readings;
-    /* Filters the readings' texts if `for_http` is true, and is NULL otherwise. */
-    struct open_facts *open;
     bool ignores_dns; /* dns_find_facts gives nothing */
     /* The services whose lease a region may hold now, as bits. Only the leader knows them. */
     uint64_t leased_services;
@@ -212,17 +211,51 @@ static inline bool facts_has_alarm(const struct facts *facts, enum alarm alarm, 
 
 /* --- the leader's readings --- */
 
-/* Each of these is the function of readings/readings.h for facts->readings and facts->state. For
- * the HTTP port, it also removes what the texts quote from other systems. */
-struct target_facts facts_read_target(const struct facts *facts, uint32_t service,
-                                      const char *zone);
-struct copies_facts facts_read_copies(const struct facts *facts, uint32_t service,
-                                      uint32_t capacity, uint32_t region);
-struct latch_facts facts_read_latch(const struct facts *facts, uint32_t service);
-struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service);
-struct served_facts served_find_facts(const struct facts *facts, uint32_t service);
-struct backup_facts facts_read_backup(const struct facts *facts, uint32_t service, uint32_t backup);
-const char *facts_read_step_trouble(const struct facts *facts, uint32_t service, uint32_t step);
-const char *facts_read_run_trouble(const struct facts *facts, uint64_t number);
+/* Returns the same facts for an answer of the HTTP port. */
+static inline struct facts facts_for_http(const struct facts *facts) {
+    struct facts for_http = *facts;
+    for_http.for_http = true;
+    return for_http;
+}
+
+/* Each of these is the function of readings/readings.h for facts->readings and facts->state. */
+
+static inline struct target_facts facts_read_target(const struct facts *facts, uint32_t service,
+                                                    const char *zone) {
+    return readings_target(facts->readings, facts->state, service, zone);
+}
+
+static inline struct copies_facts facts_read_copies(const struct facts *facts, uint32_t service,
+                                                    uint32_t capacity, uint32_t region) {
+    return readings_copies(facts->readings, facts->state, service, capacity, region);
+}
+
+static inline struct latch_facts facts_read_latch(const struct facts *facts, uint32_t service) {
+    return readings_latch(facts->readings, facts->state, service);
+}
+
+static inline struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service) {
+    return readings_dns(facts->ignores_dns ? &readings_none : facts->readings, facts->state,
+                        service);
+}
+
+static inline struct served_facts served_find_facts(const struct facts *facts, uint32_t service) {
+    return readings_served(facts->readings, facts->state, service);
+}
+
+static inline struct backup_facts facts_read_backup(const struct facts *facts, uint32_t service,
+                                                    uint32_t backup) {
+    return readings_backup(facts->readings, facts->state, service, backup);
+}
+
+static inline struct marked_text facts_read_step_trouble(const struct facts *facts,
+                                                         uint32_t service, uint32_t step) {
+    return readings_step_trouble(facts->readings, facts->state, service, step);
+}
+
+static inline struct marked_text facts_read_run_trouble(const struct facts *facts,
+                                                        uint64_t number) {
+    return readings_run_trouble(facts->readings, number);
+}
 
 #endif

@@ -49,7 +49,7 @@ typedef void (*messages_answered_cb)(void *context, const struct receiver_answer
 bool messages_send_test(struct messages *messages, const char *service,
                         messages_answered_cb callback, void *context);
 
-typedef void (*messages_told_cb)(void *context, const char *words);
+typedef void (*messages_told_cb)(void *context, struct marked_text words);
 /* Sends the message of the run's current step. on_told fires once, perhaps inside this call.
  * Returns false, and never calls back, if the spec has no messages for the run's service. */
 bool messages_send_for_run(struct messages *messages, const struct run *run,
@@ -74,7 +74,7 @@ void messages_send_observations(struct messages *messages, const struct state *s
  * spec. */
 bool messages_read_notify(struct messages *messages);
 /* Records what is wrong with a receiver, or that it works if `words` is "". */
-void messages_note_receiver(struct messages *messages, const char *name, const char *words);
+void messages_note_receiver(struct messages *messages, const char *name, struct marked_text words);
 /* Tries to deliver the message for up to an hour, and commits `told` afterwards. on_first, which
  * may be NULL, gets only the first outcome. Returns false, and never calls back, if the message
  * can't be sent. */

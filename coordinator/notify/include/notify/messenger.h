@@ -53,7 +53,7 @@ enum message_outcome {
 
 /* Reports an outcome. `words` is the receiver's answer, or why there is none. The callback fires
  * for each try until the outcome is final, but never inside messenger_send. */
-typedef void (*message_cb)(void *context, enum message_outcome outcome, const char *words);
+typedef void (*message_cb)(void *context, enum message_outcome outcome, struct marked_text words);
 
 static inline bool message_outcome_is_final(enum message_outcome outcome) {
     return outcome != MESSAGE_LATE && outcome != MESSAGE_PARTLY;

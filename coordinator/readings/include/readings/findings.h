@@ -7,6 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/marked_text.h"
 #include "core/dns.h"
 #include "core/mongo.h"
 #include "core/restart_strategy.h"
@@ -30,7 +31,7 @@ struct target_facts {
     } result;
     uint64_t read_ms; /* when the target was read, on CLOCK_BOOTTIME */
     /* A text for people that says what is wrong with the target, or "" if nothing is. */
-    const char *words;
+    struct marked_text words;
     /* True if the target's fence names a later epoch than the group knows, as after the nodes'
      * disks were restored from older copies. The group's state is then out of date, so Noctua
      * doesn't treat the target's DNS records as wrong. */
@@ -66,7 +67,7 @@ struct copies_facts {
     uint64_t epoch;
     /* A text for people. It says why the numbers of copies couldn't be read, or what would keep
      * Noctua from scaling the capacity up. It is "" if there is no problem. */
-    const char *words;
+    struct marked_text words;
     /* Warnings about what a person should check before the capacity is scaled up, one on each line.
      * NULL if there are none. */
     const char *caution;
@@ -146,7 +147,7 @@ struct backup_facts {
     char selector[REASON_SIZE];
     const char *key;
     /* The reason why the last attempt to list the objects failed, or "" if it succeeded. */
-    const char *trouble;
+    struct marked_text trouble;
 };
 
 #endif

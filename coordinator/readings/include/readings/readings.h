@@ -65,9 +65,9 @@ struct source_doubts readings_alarm_doubts(const struct readings *readings,
 
 /* Returns why a step of the service's last operation makes no progress, or "". The reason outlasts
  * the step, so that the post-mortem can name the error because of which a person released it. */
-const char *readings_step_trouble(const struct readings *readings, const struct state *state,
-                                  uint32_t service, uint32_t step);
+struct marked_text readings_step_trouble(const struct readings *readings, const struct state *state,
+                                         uint32_t service, uint32_t step);
 /* Returns why the current step of the run with this number isn't done yet, or "". */
-const char *readings_run_trouble(const struct readings *readings, uint64_t number);
+struct marked_text readings_run_trouble(const struct readings *readings, uint64_t number);
 
 #endif

@@ -19,9 +19,9 @@ struct inspection {
      * inspection_is_early). The reading is out of date once that operation has ended. */
     bool is_early;
 
-    /* The texts of `facts` are NULL here, because they are kept in the three arrays. */
+    /* The pointers of `facts` are NULL here, because their texts are kept in the two arrays. */
     struct target_facts facts;
-    char words[REASON_SIZE], points_to[NAME_SIZE], ttl[REASON_SIZE];
+    char points_to[NAME_SIZE], ttl[REASON_SIZE];
     /* The region to which the wrong records point, as the bit 1 << (index of the region). It is set
      * only if the result is TARGET_ELSEWHERE and all wrong records point to that one region.
      * Otherwise it is 0. */
@@ -142,25 +142,25 @@ struct quota_reading {
 
 /* One capacity, such as a Deployment, in one region. */
 struct copies_reading {
-    /* The texts and the quota of `facts` are unset here. After a failed read, the numbers are still
-     * those of the last successful one. */
+    /* The pointers and the quota of `facts` are unset here. After a failed read, the numbers are
+     * still those of the last successful one. */
     struct copies_facts facts;
-    char words[REASON_SIZE], manager[NAME_SIZE];
+    char manager[NAME_SIZE];
     char *caution; /* allocated, or NULL */
     /* Many capacities share a quota, so watch/vcpu_watch.c owns it. It may be NULL. */
     const struct quota_reading *quota;
 
     /* executor/early_raise.c: why the last request to raise the capacity failed, and the suspicion
      * for which it was sent. */
-    char raise_trouble[REASON_SIZE];
+    struct marked_text raise_trouble;
     uint64_t raise_suspect_index;
 };
 
 constexpr size_t BACKUP_KEY_SIZE = 1025;
 
 struct backup_reading {
-    struct backup_facts facts; /* its two texts are NULL here */
-    char key[BACKUP_KEY_SIZE], trouble[REASON_SIZE];
+    struct backup_facts facts; /* its key is NULL here */
+    char key[BACKUP_KEY_SIZE];
 };
 
 /* --- the table --- */
@@ -189,13 +189,13 @@ struct service_row {
     struct dns_reading dns;              /* watch/dns_watch.c */
     /* executor/task.c: why each step of the execution with this epoch makes no progress. */
     uint64_t troubles_epoch;
-    char *step_troubles[STEP_MAX];
+    struct marked_text *step_troubles[STEP_MAX];
     struct readings_of_spec of_spec;
 };
 
 struct run_trouble {
     uint64_t number;
-    char words[REASON_SIZE];
+    struct marked_text words;
 };
 
 struct readings {
@@ -228,7 +228,7 @@ void service_row_set_database_warnings(struct service_row *row, uint32_t databas
                                        const struct database_warnings *warnings);
 /* Copies `words`, and discards the troubles of any other execution. */
 void service_row_set_step_trouble(struct service_row *row, uint64_t epoch, uint32_t step,
-                                  const char *words);
+                                  struct marked_text words);
 
 /* Returns the service's row for reading. It is a zeroed row if the table has none. */
 const struct service_row *readings_find_row(const struct readings *readings,

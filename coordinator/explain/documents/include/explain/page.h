@@ -1,7 +1,7 @@
 /* The JSON documents behind the web page (docs/topics/http.md#the-web-page), and the versions of
  * other JSON documents that the HTTP port serves. Anyone who reaches that port can read them
  * without a certificate. So they copy only explicitly named keys from the full documents, and
- * withhold the text of other systems (open_facts.h). endpoints/page/documents.d.ts describes every
+ * withhold the text of other systems (shown_text.h). endpoints/page/documents.d.ts describes every
  * key. */
 #ifndef EXPLAIN_PAGE_H
 #define EXPLAIN_PAGE_H

@@ -13,6 +13,7 @@ struct backup_verdict {
     /* What the leader found when it last listed the backup's objects in S3. The time that has
      * passed since that listing has been added to found.age_ms. */
     struct backup_facts found;
+    char trouble[MARKED_TEXT_SIZE]; /* found.trouble, as the reader may see it */
     /* True once a listing has succeeded; only then are `is_late` and `is_small` valid. */
     bool is_listed;
     bool is_late, is_small;

@@ -11,7 +11,7 @@
 void tries_say_missing_keys(const struct spec_service *spec, char why[CONCERN_TEXT_SIZE]);
 
 /* Appends a text such as "the try of us-west-2 passed on 2027-01-05, with 8 copies in 1m34s". */
-void tries_say_record(const struct facts *facts, const struct try_record *record,
+void tries_say_record(const struct facts *facts, uint32_t service, const struct try_record *record,
                       char text[CONCERN_TEXT_SIZE]);
 /* Appends that a lowering is owed, and why it hasn't happened. */
 void tries_say_lowering(const struct facts *facts, uint32_t service, char text[CONCERN_TEXT_SIZE]);
