@@ -209,7 +209,7 @@ enum core_error apply_slot(struct apply *a);
 void slots_note_move(struct apply *a, uint32_t service);
 /* Records that `count` runs of the runbook didn't begin, the last one at `last_ms`. */
 void slots_note_missed(struct apply *a, uint32_t service, uint32_t runbook, uint32_t count,
-                       uint64_t last_ms, const char *why);
+                       uint64_t last_ms, struct marked_text why);
 
 /* before_switch.c */
 /* Starts the runbook that belongs to the move's step `before_switch`. Called while the INTENT

@@ -12,11 +12,11 @@
 #define MISSED_MAX 1000 /* the most missed slots that one event counts */
 
 void slots_note_missed(struct apply *a, uint32_t service, uint32_t runbook, uint32_t count,
-                       uint64_t last_ms, const char *why) {
+                       uint64_t last_ms, struct marked_text why) {
     struct runbook_record *record = &a->state->services[service].records[runbook];
     struct event *event = event_add_service(a, EVENT_RUN_MISSED, service);
     (void)TEXT_COPY(event->subject, a->state->spec.services[service].runbooks[runbook].name);
-    (void)TEXT_COPY(event->detail, why);
+    event_set_detail(event, why);
     event->value = count;
     if (state_has(a->state, FEATURE_CALENDAR)) {
         record->missed += count;
@@ -59,7 +59,7 @@ static void count_missed(struct apply *a, uint32_t service, uint32_t runbook) {
         count += slot_ms != record->begun_ms;
     }
     if (count > 0) {
-        slots_note_missed(a, service, runbook, count, c->slot_ms, WORDS_LATE);
+        slots_note_missed(a, service, runbook, count, c->slot_ms, own_words(a, WORDS_LATE));
     }
 }
 
@@ -91,7 +91,7 @@ static void record_after_slot(struct apply *a, uint32_t service, uint32_t runboo
     const struct command_slot *c = &a->command->slot;
     a->state->services[service].records[runbook].moved_wall_ms = 0;
     if (c->choice == SLOT_SKIPPED) {
-        slots_note_missed(a, service, runbook, 1, c->slot_ms, WORDS_LATE);
+        slots_note_missed(a, service, runbook, 1, c->slot_ms, own_words(a, WORDS_LATE));
     }
 }
 
@@ -135,7 +135,8 @@ void slots_note_move(struct apply *a, uint32_t service) {
         bool follows = (kind == EXECUTION_FAILOVER && spec->runbooks[i].after_failover) ||
                        (kind == EXECUTION_SWITCHOVER && spec->runbooks[i].after_switchover);
         if (record->moved_wall_ms != 0) {
-            slots_note_missed(a, service, i, 1, record->moved_wall_ms, WORDS_MOVED_AGAIN);
+            slots_note_missed(a, service, i, 1, record->moved_wall_ms,
+                              own_words(a, WORDS_MOVED_AGAIN));
         }
         record->moved_wall_ms = follows ? a->command->wall_ms : 0;
     }

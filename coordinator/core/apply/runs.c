@@ -38,7 +38,7 @@ static void record_run_result(struct apply *a, const struct run *run) {
         record->good++;
         record->good_wall_ms = a->command->wall_ms;
     } else if (run_has_missed_its_try(run)) {
-        slots_note_missed(a, service, runbook, 1, record->slot_ms, run->steps[0].detail.whole);
+        slots_note_missed(a, service, runbook, 1, record->slot_ms, run->steps[0].detail);
     } else if (!run_tries(run) || !run_gave_way(run)) {
         record->bad++;
     }

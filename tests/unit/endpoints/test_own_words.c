@@ -134,6 +134,15 @@ TEST(test_the_details_of_steps_are_reduced_in_events, SHOWN) {
     }
 }
 
+/* The reason why a scheduled try was refused may quote the platform that couldn't be read. */
+TEST(test_the_reason_for_a_missed_try_is_cut, SHOWN) {
+    struct state *s = group.state;
+    s->events[s->event_count++ % EVENT_MAX] =
+        (struct event){.kind = EVENT_RUN_MISSED, .service = "nocturnal", .detail = FOREIGN};
+    keep(document_event_for_http(s, s->event_count));
+    expect_text("detail", "[see noctuactl runs]");
+}
+
 TEST(test_the_cause_of_a_halt_is_shown, SHOWN) {
     struct state *s = group.state;
     s->events[s->event_count++ % EVENT_MAX] =
