@@ -4,6 +4,7 @@
 #include "core/gates.h"
 
 #include <assert.h>
+#include <string.h>
 
 #include "core/clocks.h"
 #include "core/debts.h"
@@ -374,6 +375,17 @@ static struct gate_reading read_gate(const struct asking *a) {
     return reading;
 }
 
+/* The readings go into commands and the state, whose padding is zero as if they were decoded. The
+ * padding of a returned struct may hold anything. */
+static void store_reading(struct gate_reading reading, struct gate_reading *ret) {
+    memset(ret, 0, sizeof *ret);
+    ret->result = reading.result;
+    ret->value = reading.value;
+    ret->limit = reading.limit;
+    ret->age_ms = reading.age_ms;
+    ret->age_limit_ms = reading.age_limit_ms;
+}
+
 uint32_t gates_read(const struct state *state, const struct policy_input *input,
                     const struct gate_question *question, struct gate_reading gates[GATE_COUNT]) {
     uint32_t service = question->service;
@@ -404,7 +416,7 @@ uint32_t gates_read(const struct state *state, const struct policy_input *input,
     mongo_read_gates(&a.spec->mongo, a.set, a.to, a.of_databases);
     database_read_gates(state, service, a.to, a.findings, a.of_databases);
     for (a.gate = 0; a.gate < GATE_COUNT; a.gate++) {
-        gates[a.gate] = read_gate(&a);
+        store_reading(read_gate(&a), &gates[a.gate]);
     }
     return gates_failing(gates);
 }
