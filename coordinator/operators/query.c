@@ -128,7 +128,7 @@ static void note_age(struct operator_request *request, const struct facts *facts
     uint64_t age_ms = facts_age_ms(facts);
     bool is_known = age_ms != UINT64_MAX;
     request->lacks_quorum = facts_lacks_quorum(facts);
-    (void)document_duration(age_ms, age);
+    (void)duration_format(age_ms, age);
     (void)snprintf(request->age, sizeof request->age, "%s: this is what %s %s %s%s",
                    request->lacks_quorum ? "no quorum" : "no leader answered", facts->node,
                    facts->is_from_disk ? "has on its disk from" : "knew",

@@ -137,7 +137,7 @@ static void say_still_down(const struct facts *facts, uint32_t service, struct a
     char since[DURATION_TEXT_SIZE];
     uint64_t for_ms = elapsed_ms(suspect->since_wall_ms, facts->wall_ms);
     (void)TEXT_APPEND(answer->message, " %s still down (%s).", region_name(state, suspect->region),
-                      document_duration(for_ms, since));
+                      duration_format(for_ms, since));
 }
 
 /* Whether the move has begun, or begins before anybody can type a veto. A pause still holds its

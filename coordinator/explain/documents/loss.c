@@ -18,8 +18,8 @@
  * out. */
 #define OLD_MS 10000
 
-/* Rounds a duration up to the precision with which document_duration prints it, for example 1234 ms
- * to 1300 ms. document_duration itself rounds down, which would make an upper bound on lost writes
+/* Rounds a duration up to the precision with which duration_format prints it, for example 1234 ms
+ * to 1300 ms. duration_format itself rounds down, which would make an upper bound on lost writes
  * look smaller than it is. */
 static uint64_t rounded_up(uint64_t ms) {
     uint64_t unit = ms < 1000 ? 1 : ms < 10000 ? 100 : ms < UINT64_C(7200) * 1000 ? 1000 : 60000;

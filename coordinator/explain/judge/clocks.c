@@ -12,8 +12,8 @@
 static const char *offset_text(uint64_t off_ms, char text[DURATION_TEXT_SIZE]) {
     uint64_t unit_ms = off_ms >= 600000 ? 60000 : 1000;
     uint64_t rounded_ms = (off_ms + unit_ms / 2) / unit_ms * unit_ms;
-    /* document_duration would write one hour as "60m", so whole hours use another formatter. */
-    return rounded_ms % 3600000 != 0 ? document_duration(rounded_ms, text)
+    /* duration_format would write one hour as "60m", so whole hours use another formatter. */
+    return rounded_ms % 3600000 != 0 ? duration_format(rounded_ms, text)
                                      : text_from_duration_ms(rounded_ms, text);
 }
 

@@ -62,7 +62,3 @@ char *document_digits(uint64_t number, char text[DIGITS_SIZE]) {
     (void)snprintf(text, DIGITS_SIZE, "%" PRIu64, number);
     return text;
 }
-
-char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]) {
-    return duration_format(ms, text);
-}

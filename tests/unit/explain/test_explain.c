@@ -207,7 +207,7 @@ TEST(test_durations) {
                 {86400000, "24h"}, {259200000, "3d"}};
     char text[DURATION_TEXT_SIZE];
     for (size_t i = 0; i < ARRAY_LENGTH(rows); i++) {
-        assert_string_equal(document_duration(rows[i].ms, text), rows[i].text);
+        assert_string_equal(duration_format(rows[i].ms, text), rows[i].text);
     }
 }
 

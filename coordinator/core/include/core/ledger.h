@@ -4,7 +4,7 @@
  *
  * From feature level 3 on, state_apply derives the ledger from other facts in the state. From level
  * 4 on, an outage ends only with an entry OUTAGE, in which the leader says what it has observed
- * (explain/outage_news.h). No decision depends on the ledger. Each time in it comes from the wall
+ * (readings/outage_news.h). No decision depends on the ledger. Each time in it comes from the wall
  * clock of the leader that proposed the log entry. */
 #ifndef CORE_LEDGER_H
 #define CORE_LEDGER_H

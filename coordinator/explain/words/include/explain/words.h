@@ -61,9 +61,6 @@ static inline bool is_recent(const struct facts *facts, uint64_t wall_ms, uint64
     return facts->wall_ms < wall_ms + within_ms && wall_ms <= facts->wall_ms + CLOCK_SPREAD_MAX_MS;
 }
 
-/* Formats a duration for people, rounded down: "420ms", "1.8s", "44s", "3m20s", "2h5m", "3d". */
-char *document_duration(uint64_t ms, char text[DURATION_TEXT_SIZE]);
-
 /* Writes the command that ends the veto, pause or maintenance, and returns `command`. */
 const char *document_end_command(const struct override *held, char command[ADVICE_SIZE]);
 
