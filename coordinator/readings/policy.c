@@ -8,7 +8,7 @@
 #include "readings/table.h"
 
 /* The rule for moves begins no cut-over on an older answer of a zone's API. */
-constexpr uint64_t DNS_FRESH_MS = 10000;
+static constexpr uint64_t DNS_FRESH_MS = 10000;
 
 static_assert(REGION_MAX <= 16, "stray_to has a bit for each region");
 

@@ -144,7 +144,8 @@ bool concern_answers_elsewhere(const struct facts *facts, uint32_t service,
 bool concern_unsigned_records(const struct facts *facts, uint32_t service,
                               struct concern *concern) {
     const struct service *s = &facts->state->services[service];
-    const struct spec_zone *zone = dns_find_unsigned_zone(facts, service);
+    const struct spec_zone *zone =
+        readings_find_unsigned_zone(facts->readings, facts->state, service);
     bool has_changed_records = false;
     for (uint32_t i = 0; zone != NULL && i < s->execution.step_count; i++) {
         const struct step *step = &s->execution.steps[i];

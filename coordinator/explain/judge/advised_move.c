@@ -3,7 +3,7 @@
 
 #include "base/advice.h"
 #include "base/text.h"
-#include "explain/dns.h"
+#include "readings/dns_follows.h"
 #include "explain/outage.h"
 #include "explain/preview.h"
 #include "explain/words.h"
@@ -34,7 +34,8 @@ struct advised_move advise_lossy_failover_to(const struct facts *facts, uint32_t
 
 struct advised_move advise_switchover_to(const struct facts *facts, uint32_t service, uint32_t to) {
     struct advised_move move = advise(facts, service, EXECUTION_SWITCHOVER, to, 0);
-    move.is_possible = move.is_possible && dns_can_follow(facts, service, to);
+    move.is_possible =
+        move.is_possible && readings_dns_can_follow(facts->readings, facts->state, service, to);
     return move;
 }
 

@@ -19,11 +19,6 @@ const struct set_check *dns_find_failing_check(const struct facts *facts, uint32
     return fails ? &checks->regions[region] : NULL;
 }
 
-const struct spec_zone *dns_find_unsigned_zone(const struct facts *facts, uint32_t service) {
-    return facts->ignores_dns ? NULL
-                              : readings_find_unsigned_zone(facts->readings, facts->state, service);
-}
-
 uint64_t dns_seen_ttl_ms(const struct facts *facts, uint32_t service) {
     const struct dns_facts dns = dns_find_facts(facts, service);
     uint64_t ttl_ms = UINT64_C(1000) * dns.ttl_s;
@@ -76,10 +71,6 @@ json_t *dns_document_answers(const struct facts *facts, uint32_t service) {
     document_set(object, "age_ms",
                  answers.asked_ms == 0 ? NULL : document_number(facts->now_ms - answers.asked_ms));
     return object;
-}
-
-bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to) {
-    return readings_dns_can_follow(facts->readings, facts->state, service, to);
 }
 
 bool dns_find_name_findings(const struct facts *facts, uint32_t service,
@@ -135,7 +126,8 @@ void dns_append_warnings(const struct facts *facts, const struct move_preview *p
     if (!execution_kind_moves(preview->kind)) {
         return;
     }
-    const struct spec_zone *unsigned_zone = dns_find_unsigned_zone(facts, preview->service);
+    const struct spec_zone *unsigned_zone =
+        readings_find_unsigned_zone(facts->readings, facts->state, preview->service);
     if (unsigned_zone != NULL) {
         document_append(warnings, document_format(DNS_UNSIGNED ".", unsigned_zone->id));
     }

@@ -19,7 +19,7 @@
 #include "core/order.h"
 #include "explain/group.h"
 #include "explain/replica_set.h"
-#include "explain/dns.h"
+#include "readings/policy.h"
 
 uint32_t preview_judge_regions(const struct facts *facts, uint32_t service,
                                enum gate why_not[REGION_MAX]) {
@@ -121,12 +121,29 @@ static uint32_t find_forced_member(const struct state *state, const struct move_
 static void build_input(const struct facts *facts, uint32_t service, struct policy_input *ret) {
     struct policy_input own;
     *ret = *facts_policy_input(facts, &own);
-    struct service_readings *readings = &ret->readings[service];
-    readings->cannot_sign = dns_find_unsigned_zone(facts, service) != NULL;
-    readings->refused_regions = 0;
-    for (uint32_t r = 0; r < facts->state->spec.region_count; r++) {
-        readings->refused_regions |= (uint32_t)!dns_can_follow(facts, service, r) << r;
+    readings_find_dns_obstacles(facts->readings, facts->state, service, &ret->readings[service]);
+}
+
+static enum core_error preview_order(const struct facts *facts, const struct policy_input *input,
+                                     const struct order *order, struct move_preview *ret) {
+    struct command_move command;
+    enum core_error error = order_build(facts->state, input, order, &command);
+    if (error != CORE_OK) {
+        return error;
     }
+    begin_preview(facts, order->service, order->to, order->kind, ret);
+    ret->epoch = command.epoch;
+    ret->skipped_gates = command.skipped_gates;
+    memcpy(ret->gates, command.gates, sizeof ret->gates);
+    memcpy(ret->databases, command.databases, sizeof ret->databases);
+    ret->mongo = command.mongo;
+    ret->plan = command.plan;
+    ret->failing = gates_failing(ret->gates);
+    ret->forced_member = find_forced_member(facts->state, ret);
+    if (ret->plan.count > 0 || ret->failing == 0) {
+        hash_plan(facts, ret);
+    }
+    return CORE_OK;
 }
 
 enum core_error preview_move(const struct facts *facts, uint32_t service, enum execution_kind kind,
@@ -140,28 +157,20 @@ enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
     const struct order order = {
         .service = service, .to = to, .kind = kind, .skip = skipped_gates, .set = view};
     struct policy_input input;
-    struct command_move command;
     if (service >= facts->state->spec.service_count) {
         return CORE_NO_SERVICE;
     }
     build_input(facts, service, &input);
-    enum core_error error = order_build(facts->state, &input, &order, &command);
-    if (error != CORE_OK) {
-        return error;
-    }
-    begin_preview(facts, service, to, kind, ret);
-    ret->epoch = command.epoch;
-    ret->skipped_gates = command.skipped_gates;
-    memcpy(ret->gates, command.gates, sizeof ret->gates);
-    memcpy(ret->databases, command.databases, sizeof ret->databases);
-    ret->mongo = command.mongo;
-    ret->plan = command.plan;
-    ret->failing = gates_failing(ret->gates);
-    ret->forced_member = find_forced_member(facts->state, ret);
-    if (ret->plan.count > 0 || ret->failing == 0) {
-        hash_plan(facts, ret);
-    }
-    return CORE_OK;
+    return preview_order(facts, &input, &order, ret);
+}
+
+enum core_error preview_failover_if_lost(const struct facts *facts, uint32_t service, uint32_t to,
+                                         struct move_preview *ret) {
+    const struct order order = {.service = service, .to = to, .kind = EXECUTION_FAILOVER};
+    struct policy_input input;
+    build_input(facts, service, &input);
+    input.readings[service].cannot_sign = false;
+    return preview_order(facts, &input, &order, ret);
 }
 
 void preview_overrule(const struct facts *facts, struct move_preview *preview) {

@@ -230,10 +230,7 @@ enum core_error document_ready_move(const struct facts *facts, uint32_t service,
     if (to == NONE_INDEX) {
         to = order_first_standby(facts->state, service);
     }
-    /* A zone that can't sign closes a gate only while the active region serves. */
-    struct facts without_dns = *facts;
-    without_dns.ignores_dns = true;
-    return preview_move(&without_dns, service, EXECUTION_FAILOVER, to, 0, ret);
+    return preview_failover_if_lost(facts, service, to, ret);
 }
 
 /* The numbers of failing rows in the output of `noctuactl ready`. The member `rehearsal` covers the

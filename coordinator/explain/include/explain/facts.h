@@ -157,7 +157,6 @@ struct facts { /* NOLINT(clang-analyzer-optin.performance.Padding): grouped by s
     /* What the leader has read of outside systems. It is never NULL: on any other node, it points
      * to `readings_none`. The functions facts_read_* below give its values. */
     const struct readings *readings;
-    bool ignores_dns; /* dns_find_facts gives nothing */
     /* The services whose lease a region may hold now, as bits. Only the leader knows them. */
     uint64_t leased_services;
     /* The alarms that have been raised on this node and haven't ended, as bit masks: one for the
@@ -235,8 +234,7 @@ static inline struct latch_facts facts_read_latch(const struct facts *facts, uin
 }
 
 static inline struct dns_facts dns_find_facts(const struct facts *facts, uint32_t service) {
-    return readings_dns(facts->ignores_dns ? &readings_none : facts->readings, facts->state,
-                        service);
+    return readings_dns(facts->readings, facts->state, service);
 }
 
 static inline struct served_facts served_find_facts(const struct facts *facts, uint32_t service) {

@@ -24,10 +24,6 @@ json_t *dns_describe_answers(const struct facts *facts, uint32_t service);
  * this node doesn't verify the name servers' answers. */
 json_t *dns_document_answers(const struct facts *facts, uint32_t service);
 
-/* Returns whether DNS would send the users to region `to` after a move. Returns false only if the
- * leader knows of an obstacle. */
-bool dns_can_follow(const struct facts *facts, uint32_t service, uint32_t to);
-
 /* Returns whether an own zone's primary server is in region `lost`, or in its `risk_group`. */
 bool dns_server_dies_with(const struct spec *spec, const struct spec_zone *zone, uint32_t lost);
 
@@ -44,9 +40,7 @@ bool dns_find_name_findings(const struct facts *facts, uint32_t service, struct 
 void dns_append_warnings(const struct facts *facts, const struct move_preview *preview,
                          json_t *warnings);
 
-/* Returns a zone of the service that is signed, but whose primary doesn't sign changes, or NULL.
- * DNS_UNSIGNED says so, and takes the zone's id. */
-const struct spec_zone *dns_find_unsigned_zone(const struct facts *facts, uint32_t service);
+/* A format for the id of the zone that readings_find_unsigned_zone returns. */
 #define DNS_UNSIGNED                                                                               \
     "Zone %s is signed (DNSSEC), but its primary doesn't sign changes, so after a move "           \
     "validating resolvers refuse the name. Let the primary sign, and then adopt the service again"

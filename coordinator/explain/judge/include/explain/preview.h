@@ -63,6 +63,10 @@ enum core_error preview_move(const struct facts *facts, uint32_t service, enum e
 enum core_error preview_move_of_set(const struct facts *facts, uint32_t service,
                                     enum execution_kind kind, uint32_t to, uint32_t skipped_gates,
                                     const struct mongo_view *view, struct move_preview *ret);
+/* Previews a person's failover for the day when the active region is lost. A zone that can't sign
+ * is no obstacle then, because it closes a gate only while that region serves. */
+enum core_error preview_failover_if_lost(const struct facts *facts, uint32_t service, uint32_t to,
+                                         struct move_preview *ret);
 
 /* Notes that a person has named the region of an adoption although its targets disagree. */
 void preview_overrule(const struct facts *facts, struct move_preview *preview);
