@@ -59,7 +59,7 @@ static void end_run_with_detail(struct apply *a, struct run *run, enum run_phase
         text_equal(run->runbook, a->state->spec.services[service].before_switch)) {
         unsuspect(a, service, WORDS_RESTARTED);
     }
-    event_set_detail(add_run_event(a, EVENT_RUN_ENDED, run), own_words(a, words));
+    (void)TEXT_COPY(add_run_event(a, EVENT_RUN_ENDED, run)->detail, words);
     before_switch_note_run(a, run);
 }
 

@@ -50,13 +50,13 @@ static const char *detail_for_http(const struct event *event, char room[MARKED_T
     case EVENT_HALT_END:
     case EVENT_DAMAGED:
     case EVENT_RUN:
+    case EVENT_RUN_ENDED:
     case EVENT_RAISING:
     case EVENT_RECOVERED:
         return event->detail;
     case EVENT_RUN_MISSED:
         return shown_on_port(detail, ADVICE(runs), room);
     case EVENT_RUN_ASKS:
-    case EVENT_RUN_ENDED:
         return shown_on_port(detail, ADVICE(runs, DIGITS_OF(event->value)), room);
     default:
         return shown_on_port(detail, ADVICE(history, event->service, DIGITS_OF(event->epoch)),

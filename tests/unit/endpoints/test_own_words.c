@@ -143,6 +143,14 @@ TEST(test_the_reason_for_a_missed_try_is_cut, SHOWN) {
     expect_text("detail", "[see noctuactl runs]");
 }
 
+TEST(test_the_end_of_a_run_from_before_the_upgrade_is_shown, SHOWN) {
+    struct state *s = group.state;
+    s->events[s->event_count++ % EVENT_MAX] =
+        (struct event){.kind = EVENT_RUN_ENDED, .value = 7, .detail = "done"};
+    keep(document_event_for_http(s, s->event_count));
+    expect_text("detail", "done");
+}
+
 TEST(test_the_cause_of_a_halt_is_shown, SHOWN) {
     struct state *s = group.state;
     s->events[s->event_count++ % EVENT_MAX] =
