@@ -92,7 +92,7 @@ HOLDS = {
     "explain-without-reason": Mutant(
         "`explain` doesn't give the reason for which a move is held",
         [WORDS],
-        replace("document_execution", "course_document(facts, service)", "NULL"),
+        replace("document_execution_of", "course_document(facts, outlook)", "NULL"),
         options=("--with", "setbacks,before-switch,lease,third-region"),
     ),
     "stall-unpaged": Mutant(
