@@ -188,14 +188,22 @@ static void reindex_peaks(struct service *service, const struct spec_service *ol
     service->raise = raise;
 }
 
-/* Returns the target's number (see `zone` in struct step) in the new spec. If a zone was removed,
- * a new zone at its index replaces it, but one that has only moved up must not get its number. */
+/* Returns the target's number (see `zone` in struct step) in the new spec. If a zone or a capacity
+ * was removed, a new one at its index replaces it, but one that has only moved up must not get its
+ * number. */
 static uint32_t new_target_number(const struct spec_service *old, const struct spec_service *new,
                                   uint32_t target) {
     uint32_t capacity = target - TARGET_NUMBER_OF_CAPACITY;
     if (target >= TARGET_NUMBER_OF_CAPACITY && capacity < old->capacity_count) {
         uint32_t index = spec_find_capacity(new, old->capacity[capacity].name);
-        return index == NONE_INDEX ? target : TARGET_NUMBER_OF_CAPACITY + index;
+        if (index != NONE_INDEX) {
+            return TARGET_NUMBER_OF_CAPACITY + index;
+        }
+        bool is_taken = capacity < new->capacity_count &&
+                        spec_find_capacity(old, new->capacity[capacity].name) != NONE_INDEX;
+        return is_taken && new->capacity_count < CAPACITY_MAX
+                   ? TARGET_NUMBER_OF_CAPACITY + new->capacity_count
+                   : target;
     }
     if (target >= old->zone_count) {
         return target;

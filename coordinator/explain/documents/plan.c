@@ -300,7 +300,9 @@ json_t *document_step_target(const struct state *state, uint32_t service, enum s
         }
         return zone < spec->zone_count ? document_text(spec->zones[zone].fence_name) : json_null();
     case TARGET_COPIES:
-        return document_text(spec->capacity[zone - TARGET_NUMBER_OF_CAPACITY].name);
+        return zone - TARGET_NUMBER_OF_CAPACITY < spec->capacity_count
+                   ? document_text(spec->capacity[zone - TARGET_NUMBER_OF_CAPACITY].name)
+                   : json_null();
     case TARGET_ZONE:
         break;
     }

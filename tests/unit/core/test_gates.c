@@ -283,7 +283,7 @@ TEST(test_a_follower_is_not_asked_for_the_clocks, ADOPTED) {
     group->input.reports[EAST] = group->input.reports[EU] = NULL;
     (void)read_gates(group, true, 0);
     assert_int_equal(gates[GATE_CLOCK].result, GATE_FAIL);
-    group->input.lacks_clocks = true;
+    group->input.is_stand_in = true;
     (void)read_gates(group, true, 0);
     assert_int_equal(gates[GATE_CLOCK].result, GATE_NOT_APPLICABLE);
 }

@@ -177,6 +177,17 @@ TEST(test_a_zone_does_not_get_the_step_of_a_removed_zone, PLAY) {
     assert_int_equal(target_of_step(group, "dns-2"), 0);
 }
 
+TEST(test_a_capacity_does_not_get_the_step_of_a_removed_capacity, PLAY) {
+    struct group *group = open_with_two_of_each();
+    struct spec *spec = play_spec(group);
+    struct spec_service *service = &spec->services[0];
+    service->capacity[0] = service->capacity[1];
+    service->capacity_count--;
+    assert_int_equal(group_spec(group, spec), CORE_OK);
+    assert_int_equal(target_of_step(group, "scale-app"), TARGET_NUMBER_OF_CAPACITY + 1);
+    assert_int_equal(target_of_step(group, "scale-jobs"), TARGET_NUMBER_OF_CAPACITY);
+}
+
 /* A person has made a lost zone anew, and the advice about the failed step must still name it. */
 TEST(test_a_zone_that_replaces_another_gets_its_step, PLAY) {
     struct group *group = open_with_two_of_each();
