@@ -184,14 +184,14 @@ bool task_holds_lowering(struct task *task, uint32_t service) {
                                               execution->to, why);
     if (use == DNS_IS_UNREAD && waited_ms < DNS_READ_MS) {
         task_begin(task);
-        task->trouble = marked_format("%s", why);
+        task->trouble = marked_format("%-s", why);
         task_end(task, TASK_WAIT_MS);
         return true;
     }
     /* A person may know where users are although DNS can't be read. Noctua doesn't. */
     if (use == DNS_LEADS_THERE || (use != DNS_LEADS_HOME && execution->is_of_try)) {
         task_begin(task);
-        task_propose_outcome(task, service, STEP_REFUSED, marked_format("%s", why));
+        task_propose_outcome(task, service, STEP_REFUSED, marked_format("%-s", why));
         return true;
     }
     return false;

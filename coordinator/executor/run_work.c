@@ -315,15 +315,16 @@ static bool plan_move(struct work *work, const struct run *run, struct command_m
     readings_find_dns_obstacles(options->readings, state, service, &input.readings[service]);
     char obstacle[REASON_SIZE];
     if (!order_of_run(state, &input, run, ret, obstacle)) {
-        work->trouble = marked_format("%s", obstacle);
+        work->trouble = marked_format("%-s", obstacle);
         return false;
     }
-    char why[TRY_OBSTACLE_SIZE];
+    struct try_obstacle found;
     if (readings_forbid_operation(options->readings, state, service, ret->kind,
-                                  spec_find_region(&state->spec, ret->to), why)) {
-        work->trouble = marked_format("%s", why);
+                                  spec_find_region(&state->spec, ret->to), &found)) {
+        work->trouble = marked_from(found.why, found.own_length);
         return false;
     }
+    work->trouble = MARKED_EMPTY;
     return true;
 }
 

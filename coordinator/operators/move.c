@@ -216,12 +216,12 @@ static bool preview_or_refuse(struct operator_request *request, const struct fac
         refuse_by_gates(request, facts, ret);
         return false;
     }
-    char why[TRY_OBSTACLE_SIZE];
+    struct try_obstacle obstacle;
     if (readings_forbid_operation(facts->readings, facts->state, ret->service, ret->kind, ret->to,
-                                  why)) {
+                                  &obstacle)) {
         return request_fail(request, EXIT_CODE_REFUSED, "GATE", "%s can't be %s now: %s",
                             region_name(facts->state, ret->to),
-                            ret->kind == EXECUTION_TRY ? "tried" : "lowered", why);
+                            ret->kind == EXECUTION_TRY ? "tried" : "lowered", obstacle.why);
     }
     if (overrules) {
         preview_overrule(facts, ret);

@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/advice.h"
 #include "base/text.h"
@@ -57,7 +58,8 @@ static bool lacks_peak(const struct readings *readings, const struct state *stat
 /* Returns true if the capacity's last reading forbids the try, and then writes why. */
 static bool say_capacity_obstacle(const struct readings *readings, const struct state *state,
                                   uint32_t service, uint32_t capacity, uint32_t region,
-                                  char why[TRY_OBSTACLE_SIZE]) {
+                                  struct try_obstacle *ret) {
+    char *why = ret->why;
     const struct spec_service *of_service = &state->spec.services[service];
     const struct spec_capacity *spec = &of_service->capacity[capacity];
     const char *name = region_name(state, region);
@@ -72,9 +74,11 @@ static bool say_capacity_obstacle(const struct readings *readings, const struct 
                        "the size of %s in %s hasn't been read yet. Try again in a moment",
                        spec->name, name);
     } else if (!copies.known) {
-        (void)snprintf(why, TRY_OBSTACLE_SIZE, "the size of %s in %s can't be read: %s", spec->name,
-                       name, copies.words.whole);
-        (void)text_clean(text_make_line(why));
+        (void)snprintf(why, TRY_OBSTACLE_SIZE, "the size of %s in %s can't be read: ", spec->name,
+                       name);
+        struct marked_text cause = marked_line(copies.words);
+        ret->own_length = strlen(why) + cause.own_length;
+        (void)text_append(why, TRY_OBSTACLE_SIZE, "%s", cause.whole);
     } else if (copies.least > spec->standby) {
         (void)snprintf(why, TRY_OBSTACLE_SIZE,
                        "%s is scaled to %" PRIu32 " in %s, and the try would lower it to %" PRIu32
@@ -116,8 +120,10 @@ bool readings_have_unasked_workers(const struct readings *readings, const struct
 
 bool readings_forbid_operation(const struct readings *readings, const struct state *state,
                                uint32_t service, enum execution_kind kind, uint32_t region,
-                               char why[TRY_OBSTACLE_SIZE]) {
-    why[0] = '\0';
+                               struct try_obstacle *ret) {
+    /* All words are Noctua's own, unless a capacity's reading is quoted. */
+    *ret = (struct try_obstacle){.own_length = TRY_OBSTACLE_SIZE};
+    char *why = ret->why;
     if (kind == EXECUTION_STANDBY) {
         return readings_judge_dns_use(readings, state, service, region, why) == DNS_LEADS_THERE;
     }
@@ -130,7 +136,7 @@ bool readings_forbid_operation(const struct readings *readings, const struct sta
         return true;
     }
     for (uint32_t c = 0; c < state->spec.services[service].capacity_count; c++) {
-        if (say_capacity_obstacle(readings, state, service, c, region, why)) {
+        if (say_capacity_obstacle(readings, state, service, c, region, ret)) {
             return true;
         }
     }

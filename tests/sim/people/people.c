@@ -74,12 +74,12 @@ static void ask_for_move(const struct act *act, const struct facts *facts, enum 
                          uint32_t to, uint32_t skip) {
     const struct state *state = facts->state;
     struct move_preview preview;
-    char why[TRY_OBSTACLE_SIZE];
+    struct try_obstacle obstacle;
     /* The API refuses an order whose preview fails. Other people try apply's own checks. */
     if (preview_move(facts, act->service, kind, to, skip, &preview) != CORE_OK ||
         (act->is_order &&
          (preview.failing != 0 || readings_forbid_operation(facts->readings, state, act->service,
-                                                            kind, preview.to, why)))) {
+                                                            kind, preview.to, &obstacle)))) {
         return;
     }
     bool of_admin = execution_kind_is_of_admin(kind);

@@ -36,9 +36,14 @@ static struct spec_capacity *add_app(void) {
 /* "" means that nothing speaks against the operation. */
 static void expect_obstacle(enum execution_kind kind, const char *part) {
     const struct facts facts = look();
-    assert_int_equal(readings_forbid_operation(facts.readings, facts.state, 0, kind, WEST, text),
+    struct try_obstacle found;
+    assert_int_equal(readings_forbid_operation(facts.readings, facts.state, 0, kind, WEST, &found),
                      part[0] != '\0');
-    assert_non_null(strstr(text, part));
+    assert_non_null(strstr(found.why, part));
+    /* The HTTP port shows all of the reason, apart from the platform's words. */
+    const char *foreign = strstr(found.why, "forbidden");
+    assert_int_equal(marked_from(found.why, found.own_length).own_length,
+                     foreign != NULL ? (size_t)(foreign - found.why) : strlen(found.why));
 }
 
 TEST(test_a_try_leaves_alone_a_standby_that_somebody_has_raised, SHOWN) {
@@ -49,7 +54,7 @@ TEST(test_a_try_leaves_alone_a_standby_that_somebody_has_raised, SHOWN) {
     copies.least = 0;
     copies.asked = 3;
     expect_obstacle(EXECUTION_TRY, "an autoscaler still runs 3");
-    copies = (struct copies_facts){.read_ms = 1, .words = MARKED_OF("forbidden")};
+    copies = (struct copies_facts){.read_ms = 1, .words = marked_format("%s", "forbidden")};
     expect_obstacle(EXECUTION_TRY, "can't be read: forbidden");
     copies.read_ms = 0;
     expect_obstacle(EXECUTION_TRY, "hasn't been read yet");

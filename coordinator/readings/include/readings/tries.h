@@ -19,11 +19,17 @@ enum dns_use : uint8_t {
 enum dns_use readings_judge_dns_use(const struct readings *readings, const struct state *state,
                                     uint32_t service, uint32_t region, char why[REASON_SIZE]);
 
+/* Like a struct marked_text, but with room for an advised command. */
+struct try_obstacle {
+    char why[TRY_OBSTACLE_SIZE];
+    size_t own_length;
+};
+
 /* Returns true if a try or lowering of the region must not begin although its gates pass, and then
  * writes why. Returns false for all other kinds of operation. */
 bool readings_forbid_operation(const struct readings *readings, const struct state *state,
                                uint32_t service, enum execution_kind kind, uint32_t region,
-                               char why[TRY_OBSTACLE_SIZE]);
+                               struct try_obstacle *ret);
 /* Returns true if no try can begin until the spec says whether to start its workers, and then
  * writes that. */
 bool readings_have_unasked_workers(const struct readings *readings, const struct state *state,
