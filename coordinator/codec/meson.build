@@ -7,7 +7,7 @@ codec_sources = codec_level_sources + files(
   'lease_codec.c',
   'report_codec.c',
   'ruling_tables.c',
-    'spec_tables.c',
+  'spec_tables.c',
   'bind/bytes.c',
   'bind/decode.c',
   'bind/encode.c',

@@ -93,6 +93,7 @@ static void note_checks(struct latch_watch *watch, const char *service, const st
         } else if (reading->unreadable_ms == 0) {
             reading->unreadable_ms = reading->checks_ms;
         }
+        static_assert(HEALTH_CHECK_ID_SIZE == LATCH_CHECK_ID_SIZE);
         (void)TEXT_COPY(reading->move_id, checks->move.id);
         reading->follows_ms = latch_follows_ms(&checks->move);
     }

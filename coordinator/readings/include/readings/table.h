@@ -74,6 +74,8 @@ struct write_test {
     char error[REASON_SIZE]; /* "" if it may */
 };
 
+constexpr size_t HEALTH_CHECK_ID_SIZE = 65;
+
 struct latch_reading {
     struct write_test write;
     uint64_t checks_ms;               /* when the latch's Route 53 health checks were last read */
@@ -85,7 +87,7 @@ struct latch_reading {
     enum { BUCKET_UNTESTED, BUCKET_WORKED, BUCKET_FAILED } bucket;
     /* The ID of the health check named `move`; "" if that check doesn't exist. When the check finds
      * the keyword in the S3 object, Route 53 sends the users to the standby. */
-    char move_id[NAME_SIZE];
+    char move_id[HEALTH_CHECK_ID_SIZE];
     uint64_t follows_ms; /* how soon Route 53 should follow, by that check's settings */
 };
 
