@@ -117,7 +117,7 @@ static struct gate_reading read_observers(const struct asking *a) {
 /* The value is the larger of two durations: how far the clocks of a majority of the nodes differ
  * from each other, and how far this leader's clock differs from those clocks. */
 static struct gate_reading read_clock(const struct asking *a) {
-    if (a->input->lacks_clocks) {
+    if (a->input->is_stand_in) {
         return not_applicable;
     }
     struct clocks clocks;
@@ -426,8 +426,11 @@ enum gate policy_read_turn_gates(const struct state *state, const struct policy_
                                  struct gate_reading gates[GATE_COUNT]) {
     const struct gate_question turn = {.purpose = FOR_TURN, .service = service, .to = to};
     uint32_t failing = gates_read(state, input, &turn, gates);
-    /* If several gates fail, prefer the one for which apply would refuse the turn, because
-     * followers name that one. Apply also knows the gates of a move that began below level 5. */
+    for (enum gate gate = 0; gate < GATE_COUNT && input->is_stand_in; gate++) {
+        failing &= gate_is_of_database(gate) ? ~GATE_BIT(gate) : UINT32_MAX;
+    }
+    /* If several gates fail, prefer the one for which apply would refuse the turn, because every
+     * node can judge that one. Apply also knows the gates of a move that began below level 5. */
     enum gate refusing = move_turn_gate(state, service, to);
     if (refusing != GATE_COUNT && refusing != GATE_MODE) {
         return refusing;

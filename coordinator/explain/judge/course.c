@@ -86,14 +86,9 @@ static void find_turn(const struct facts *facts, uint32_t service, struct course
     const struct service *s = &state->services[service];
     uint32_t users = move_users_region(s);
     struct gate_reading gates[GATE_COUNT];
-    course->turn_to = move_turn_destination(state, service);
-    course->turn_gate = GATE_COUNT;
-    if (course->turn_to != NONE_INDEX) {
-        course->turn_gate =
-            facts->policy != NULL
-                ? policy_choose_turn(state, facts->policy, service, &course->turn_to, gates)
-                : move_turn_gate(state, service, course->turn_to);
-    }
+    struct policy_input own_input;
+    course->turn_gate = policy_choose_turn(state, facts_policy_input(facts, &own_input), service,
+                                           &course->turn_to, gates);
     course->turn_from = course->turn_to == users ? s->execution.to : users;
     course->knows_all_gates =
         facts->policy != NULL || !spec_has_database(&state->spec.services[service]);

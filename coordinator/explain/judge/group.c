@@ -21,7 +21,7 @@ const struct policy_input *facts_policy_input(const struct facts *facts,
     *own_input = (struct policy_input){.now_ms = facts->now_ms,
                                        .wall_ms = facts->wall_ms,
                                        .term = facts->term,
-                                       .lacks_clocks = true};
+                                       .is_stand_in = true};
     for (uint32_t n = 0; n < facts->state->node_count; n++) {
         if (text_equal(facts->state->nodes[n].name, facts->node)) {
             own_input->reports[n] = facts->own_report;

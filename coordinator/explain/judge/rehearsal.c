@@ -171,7 +171,7 @@ static void rehearse_under(const struct facts *facts, uint32_t service, uint32_t
     enum gate why_not[REGION_MAX];
     ret->heard = leader == NONE_INDEX ? 0 : heard_by(facts, ret->survivors, leader);
     build_leader_input(facts, leader, ret->heard | find_survivors(facts, ret->lost, true), &input);
-    input.lacks_clocks = input.lacks_clocks || ret->leaders == 0; /* no quorum would survive */
+    input.is_stand_in = input.is_stand_in || ret->leaders == 0; /* no quorum would survive */
     view_without_region(facts, &input, service, ret->lost, &ret->mongo);
     ret->to = to != NONE_INDEX ? to : policy_choose_standby(state, &input, service, why_not);
     ret->cut_off_members = silence_cut_off_voters(&ret->mongo, ret->to);

@@ -252,8 +252,9 @@ struct policy_input {
      * after a failure. */
     uint32_t absent_nodes;
     /* True if this is no leader's input, but a screen's stand-in for one, as on a follower. It then
-     * lacks a majority's clocks, so the gate `clock` doesn't apply. */
-    bool lacks_clocks;
+     * lacks a majority's clocks, so the gate `clock` doesn't apply. Nor do the gates about
+     * databases hold a turn, because they need the other nodes' reports. */
+    bool is_stand_in;
     /* If `states_differ`, the nodes' states differed after the entry `difference_index`, and no
      * majority agrees. */
     bool states_differ;
@@ -336,9 +337,8 @@ uint32_t policy_choose_standby(const struct state *state, const struct policy_in
 /* Decides whether to undo or redirect the open move (a turn; see core/move.h). Sets *ret_to to the
  * move's new destination, or to NONE_INDEX if no turn is due.
  *
- * Returns the first gate that forbids the turn, or GATE_COUNT if none does. It tests the same gates
- * as move_turn_gate, and also those of the replica set. If all gates pass, their results are in the
- * array `gates`. */
+ * Returns the first gate that forbids the turn, or GATE_COUNT if none does. The results of all
+ * gates are in the array `gates`. */
 enum gate policy_choose_turn(const struct state *state, const struct policy_input *input,
                              uint32_t service, uint32_t *ret_to,
                              struct gate_reading gates[GATE_COUNT]);
