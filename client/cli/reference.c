@@ -132,8 +132,11 @@ static void print_markdown(void) {
         "first, and a move with `--wait` adds a line for each event, as `watch` does. "
         "`status -w` prints a document at each refresh. `help`, `completion` and "
         "`reference` always print their text. Sentences may be reworded, so scripts should read "
-        "the keys beside them: `next` (`action`, `obstacle`, `in_ms`) for `if_active_died`, and "
-        "`summary_parts`, `sentence_parts` and `choice_parts` for commands.\n");
+        "the keys beside them: `next` (`action`, `obstacle`, `in_ms`, `faults`) for "
+        "`if_active_died`, and "
+        "`summary_parts`, `sentence_parts` and `choice_parts` for commands. If `next.faults` names "
+        "rows of "
+        "`ready`, the failover would begin but may fail, and `served` is null.\n");
     (void)printf("\nExit status: %s\n", client_exit_statuses);
     (void)printf(
         "\nA command that only reads exits 1 if its output can't be written. A command that "

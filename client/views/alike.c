@@ -56,7 +56,8 @@ static bool services_are_alike(const json_t *a, const json_t *b) {
     const json_t *next_b = json_object_get(b, "next");
     return agree(a, b, "active") && agree(a, b, "mode") && agree(a, b, "state") &&
            agree(a, b, "target") && agree(a, b, "rule_rows") && agree(next_a, next_b, "action") &&
-           agree(next_a, next_b, "obstacle");
+           agree(next_a, next_b, "obstacle") &&
+           text_equal(field_text(next_a, "faults"), field_text(next_b, "faults"));
 }
 
 /* Adds the service in `row` to `merged`, a row of the status table that stands for several

@@ -24,6 +24,22 @@ static void view_on_terminal(const json_t *document, FILE *out) {
     view_status_merged(document, true, out);
 }
 
+TEST(test_a_service_that_is_not_ready_shares_no_line_with_ready_ones) {
+    json_t *status = json_of("{\"services\": [], \"concerns\": []}");
+    for (int i = 0; i < 10; i++) {
+        json_array_append_new(json_object_get(status, "services"),
+                              json_pack("{sn sn sn sn s[] s{ss sn ss?} so}", "active", "mode",
+                                        "state", "target", "rule_rows", "next", "action", "move",
+                                        "obstacle", "faults", i == 4 ? "zone Z1" : NULL, "name",
+                                        json_sprintf("s%d", i)));
+    }
+    char *text = printed(status, view_on_terminal);
+    assert_non_null(strstr(text, "s0 and 8 more  "));
+    assert_non_null(strstr(text, "\ns4  "));
+    free(text);
+    json_decref(status);
+}
+
 /* Ten services wait for approval, but s4 is blocked. */
 TEST(test_alike_services_share_a_line) {
     json_t *status = json_of("{\"services\": [], \"concerns\": [], \"approvals\": [{\"region\": "
