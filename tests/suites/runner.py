@@ -185,6 +185,7 @@ class Run:
         result = self.results[suite.name]
         if not can_run(suite):
             result.notes.append("skipped: needs root")
+            result.failed += 0 if suite.may_skip else 1
             return result
         try:
             self.finish(suite)
