@@ -103,7 +103,7 @@ function nextWords(service, now) {
     }
     const { action, obstacle, obstacle_text: obstacleText, in_ms: inMs, faults } = service.next;
     const isDown = isInTrouble(service);
-    if (faults) {
+    if (faults && !isDown) {
         return `a failover would not work (failing: ${faults})`;
     }
     if (inMs !== null) {
@@ -112,7 +112,7 @@ function nextWords(service, now) {
         const begins =
             `${isDown ? does : wouldDo} in ${service.state === "confirming" ? "" : "about "}${duration(inMs)}`;
         if (served === "") {
-            return begins;
+            return faults ? `${begins}, but that may fail (not ready: ${faults})` : begins;
         }
         return isDown ? `users served ${served}; ${begins}` : `would serve users ${served}`;
     }

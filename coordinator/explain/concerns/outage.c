@@ -193,8 +193,8 @@ static void say_what_comes_next(const struct facts *facts, struct concern *conce
         concern_say(concern->sentence, ". %s %s.", name, words);
     } else if (next->action == NEXT_MOVES) {
         concern_say(concern->sentence, ". %s %s", name, words);
-        if (outage->of_errors ||
-            !outage_url_works(&facts->state->services[outage->service].outage)) {
+        bool url_works = outage_url_works(&facts->state->services[outage->service].outage);
+        if (next->serves && (outage->of_errors || !url_works)) {
             concern_say(concern->sentence, ", and serves all users in ");
             promise_say(&promise, concern->sentence);
         }
@@ -202,10 +202,13 @@ static void say_what_comes_next(const struct facts *facts, struct concern *conce
         concern->announces = true;
     } else {
         concern_advise(concern, ADVICE(approve, name, region_name(facts->state, next->to)));
-        concern_say(concern->sentence, ". %s moves when you approve, and then serves all users in ",
-                    name);
-        promise.ms[PART_APPROVAL] = 0;
-        promise_say(&promise, concern->sentence);
+        concern_say(concern->sentence, ". %s moves when you approve", name);
+        next_say_faults(next, concern->sentence);
+        if (next->serves) {
+            concern_say(concern->sentence, ", and then serves all users in ");
+            promise.ms[PART_APPROVAL] = 0;
+            promise_say(&promise, concern->sentence);
+        }
         concern_offer(concern, "", concern->command);
     }
 }

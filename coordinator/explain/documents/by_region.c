@@ -103,11 +103,12 @@ static void write_likeness(const struct state *state, const struct concern *conc
     }
     const char *obstacle = next_obstacle_words(&outlook->next).code;
     (void)text_append(
-        key, size, "%d|%d|%d|%d|%" PRIu32 "|%d|%s|%d|%s", outage_url_works(&s->outage),
+        key, size, "%d|%d|%d|%d|%" PRIu32 "|%d|%s|%d|%s|%s", outage_url_works(&s->outage),
         s->ruling.url_outlives_database, state->spec.services[concern->service].mode,
         outlook->state, outlook_destination(state, outlook), outlook->next.action,
         obstacle == NULL ? "" : obstacle, outlook->has_course ? (int)outlook->course.wait : -1,
-        execution_is_open(&s->execution) ? document_current_step(&s->execution) : "");
+        execution_is_open(&s->execution) ? document_current_step(&s->execution) : "",
+        outlook->next.faults);
 }
 
 static bool comes_sooner(const struct grouping *grouping, uint32_t service, uint32_t other) {

@@ -106,8 +106,7 @@ static const char *note_word(uint32_t note) {
     return note < ARRAY_LENGTH(words) ? words[note] : "";
 }
 
-static json_t *suspect_object(const struct facts *facts, const struct outlook *outlook,
-                              const struct move_preview *preview) {
+static json_t *suspect_object(const struct facts *facts, const struct outlook *outlook) {
     uint32_t service = outlook->service;
     const struct state *state = facts->state;
     const struct suspect *suspect = &state->services[service].suspect;
@@ -121,7 +120,7 @@ static json_t *suspect_object(const struct facts *facts, const struct outlook *o
     document_set(object, "confirming_ms", document_known(facts_confirming_ms(facts, service)));
     uint64_t confirm_ms = steady_confirm_ms(state, service);
     document_set(object, "confirm_ms", document_number(confirm_ms));
-    document_set(object, "moves_to", document_region(state, preview->to));
+    document_set(object, "moves_to", document_region(state, outlook_destination(state, outlook)));
     document_set(object, "moves_at", document_time(moves_at_ms(facts, outlook)));
     document_set(object, "note", document_text(note_word(suspect->note)));
     document_set(object, "rejected", document_bool(suspect->rejected));
@@ -426,7 +425,7 @@ json_t *document_service(const struct facts *facts, uint32_t service) {
     document_set(object, "dns_answers", dns_document_answers(facts, service));
     document_set(object, "users", served_document(facts, service));
     document_set(object, "backups", document_append_backups(facts, service, json_array()));
-    document_set(object, "suspect", suspect_object(facts, &outlook, &preview));
+    document_set(object, "suspect", suspect_object(facts, &outlook));
     document_set(object, "rule_rows", document_rule_rows(state, service));
     document_set(object, "execution", document_execution_of(facts, &outlook));
     document_set(object, "overrides", overrides_of(state, s->name));

@@ -35,8 +35,8 @@ static json_t *describe_next(const struct facts *facts, const struct outlook *ou
     if (next->action == NEXT_WAITS) {
         return document_text("waits for approval");
     }
-    if (!next->serves) {
-        return document_format("not ready: %s", outlook->readiness.faults);
+    if (next->is_forecast && !next->serves) {
+        return document_format("not ready: %s", next->faults);
     }
     next_say_when(next, when);
     return document_format("%s %s", next->action == NEXT_ASKS ? "asks for approval" : "moves",
@@ -50,13 +50,12 @@ static void set_next(json_t *row, const struct facts *facts, const struct outloo
     bool is_moving = outlook->state == SERVICE_STATE_MOVING && !outlook->next.is_forecast;
     const struct next *next = is_moving ? &(struct next){} : &outlook->next;
     struct obstacle_words obstacle = next_obstacle_words(next);
-    bool would_fail = next->action > NEXT_STAYS && !next->serves;
     json_t *codes = json_object();
     document_set(codes, "action", document_text(next_action_word(next)));
     document_set(codes, "obstacle", document_text(obstacle.code));
     document_set(codes, "obstacle_text", document_text(obstacle.on_web_page));
     document_set(codes, "in_ms", document_known(next_shown_ms(next)));
-    document_set(codes, "faults", would_fail ? document_text(outlook->readiness.faults) : NULL);
+    document_set(codes, "faults", document_text(next->faults));
     document_set(row, "if_active_died", is_moving ? NULL : describe_next(facts, outlook));
     document_set(row, "next", codes);
     bool has_time = is_moving ? outlook->has_move_time : next->serves;
@@ -65,10 +64,10 @@ static void set_next(json_t *row, const struct facts *facts, const struct outloo
                           : NULL);
 }
 
-/* Steps that scale capacity run in
- * parallel with the other steps, so there may be a choice. Normally the first unfinished step that
- * doesn't scale is named. A scaling step is named in two cases: no other step is left, or the move
- * is a switchover that waits for its copies before it does anything else. */
+/* Steps that scale capacity run in parallel with the other steps, so there may be a choice.
+ * Normally the first unfinished step that doesn't scale is named. A scaling step is named in two
+ * cases: no other step is left, or the move is a switchover that waits for its copies before it
+ * does anything else. */
 const char *document_current_step(const struct execution *execution) {
     bool preparing = execution_is_preparing(execution);
     const char *first = "";

@@ -3,11 +3,13 @@
 #include "judges.h"
 
 #include "base/number.h"
+#include "base/text.h"
 #include "core/pace.h"
 #include "core/steady.h"
 #include "explain/group.h"
 #include "explain/promises.h"
 #include "explain/rehearsal.h"
+#include "explain/target_readings.h"
 
 /* These gates test whether there is an outage, or only need time or an approval. */
 constexpr uint32_t GATES_OF_EVIDENCE = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) |
@@ -66,7 +68,10 @@ static void count_down(const struct facts *facts, const struct outage *outage, s
     next->knows_time = suspect->open && held_ms != UINT64_MAX;
     next->soonest_ms = elapsed_ms(held_ms, next->window_ms);
     next->latest_ms = elapsed_ms(held_ms, pace_window_ms(state, outage->service));
-    next->serves = true;
+    if (targets_are_read(facts, outage->service)) {
+        readiness_judge_steps(facts, outage->service, next->to, next->faults);
+    }
+    next->serves = next->faults[0] == '\0';
     next->served = promise_of_failover(facts, outage->service, next->to);
 }
 
@@ -135,6 +140,7 @@ void outlook_judge_forecast(const struct facts *facts, struct outlook *outlook) 
     next->action = spec->mode == MODE_AUTO ? NEXT_MOVES : NEXT_ASKS;
     next->soonest_ms = next->latest_ms = pace_promise_ms(spec, steady_confirm_ms(state, service));
     next->serves = outlook->readiness.verdict != READINESS_FAILS;
+    (void)TEXT_COPY(next->faults, next->serves ? "" : outlook->readiness.faults);
     next->served = promise_of_failover(facts, service, next->to);
 }
 

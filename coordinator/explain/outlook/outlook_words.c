@@ -50,6 +50,12 @@ void next_say_when(const struct next *next, char text[CONCERN_TEXT_SIZE]) {
     }
 }
 
+void next_say_faults(const struct next *next, char text[CONCERN_TEXT_SIZE]) {
+    if (next->faults[0] != '\0') {
+        concern_say(text, ", but that may fail (not ready: %.120s)", next->faults);
+    }
+}
+
 void next_say(const struct state *state, const struct next *next, char text[CONCERN_TEXT_SIZE]) {
     assert(next->action > NEXT_STAYS);
     const char *to = region_name(state, next->to);
@@ -63,6 +69,7 @@ void next_say(const struct state *state, const struct next *next, char text[CONC
         concern_say(text, "moves to %s ", to);
         next_say_when(next, text);
     }
+    next_say_faults(next, text);
 }
 
 void held_move_say(const struct state *state, const struct held_move *move,

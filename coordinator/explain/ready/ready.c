@@ -30,6 +30,12 @@
 
 #define CERTIFICATE_DAYS_MIN 7
 
+/* Several rows in a row may have one name, such as "reach". */
+static bool is_last_fault(const struct ready *ready, const char *what) {
+    const char *comma = strrchr(ready->faults, ',');
+    return text_equal(comma == NULL ? ready->faults : comma + strlen(", "), what);
+}
+
 void ready_add(struct ready *ready, const char *what, json_t *value, const char *limit,
                enum ready_result result) {
     static const char *const words[] = {
@@ -41,7 +47,8 @@ void ready_add(struct ready *ready, const char *what, json_t *value, const char 
     document_set(row, "result", document_text(words[result]));
     document_append(ready->rows, row);
     ready->failures += result == READY_FAIL;
-    if (result == READY_FAIL && !text_equal(what, gate_word(GATE_VETOED))) {
+    if (result == READY_FAIL && !text_equal(what, gate_word(GATE_VETOED)) &&
+        !is_last_fault(ready, what)) {
         (void)TEXT_APPEND(ready->faults, "%s%s", ready->faults[0] == '\0' ? "" : ", ", what);
     }
 }
@@ -282,6 +289,15 @@ static json_t *summarize_rows(const struct ready *ready, const struct move_previ
                                  service, to);
 }
 
+/* Adds the rows that say whether the destination could take the service over. */
+static void add_destination(struct ready *ready) {
+    ready_add_set(ready);
+    ready_add_databases(ready);
+    ready_add_capacity(ready);
+    ready_add_try(ready);
+    ready_add_reach(ready);
+}
+
 /* Builds the whole JSON output of `noctuactl ready`, and sums it up in *ret_readiness. */
 static json_t *build_ready_document(const struct facts *facts, const struct move_preview *preview,
                                     bool *ret_ready, struct readiness *ret_readiness) {
@@ -301,11 +317,7 @@ static json_t *build_ready_document(const struct facts *facts, const struct move
     ready_add_latch(&ready);
     failures.latch = ready.failures - failures.rehearsal;
     ready_add_targets(&ready);
-    ready_add_set(&ready);
-    ready_add_databases(&ready);
-    ready_add_capacity(&ready);
-    ready_add_try(&ready);
-    ready_add_reach(&ready);
+    add_destination(&ready);
     json_t *unmade_checks = json_array();
     document_append_unmade_checks(facts, preview->service, false, unmade_checks);
     add_warnings(&ready, "checks", unmade_checks, "every node");
@@ -368,4 +380,20 @@ void readiness_judge(const struct facts *facts, uint32_t service, struct readine
         return;
     }
     json_decref(build_ready_document(facts, &preview, &passes_all, ret));
+}
+
+void readiness_judge_steps(const struct facts *facts, uint32_t service, uint32_t to,
+                           char ret_faults[REASON_SIZE]) {
+    struct rehearsal rehearsal;
+    rehearse(facts, service, to, &rehearsal);
+    struct ready ready = {
+        .facts = facts, .service = service, .rehearsal = &rehearsal, .rows = json_array()};
+    /* A latch exists to move the users while their zone can't be read or changed. */
+    if (!spec_has_latch(&facts->state->spec.services[service])) {
+        ready_add_targets(&ready);
+    }
+    add_destination(&ready);
+    ready_add_dns(&ready);
+    json_decref(ready.rows);
+    memcpy(ret_faults, ready.faults, REASON_SIZE);
 }

@@ -107,7 +107,25 @@ static void compare_alarm(void *context, const struct concern *concern) {
     }
 }
 
+/* A latch moves the users although their zone fails. */
+static void compare_steps(const struct shown *shown) {
+    bool has_latch = spec_has_latch(&shown->facts->state->spec.services[shown->service]);
+    size_t i;
+    const json_t *row;
+    json_array_foreach(json_object_get(shown->ready, "rows"), i, row) {
+        const char *what = json_member_text(row, "what");
+        bool is_of_step =
+            text_starts_with(what, "capacity ") || (text_starts_with(what, "zone ") && !has_latch);
+        demand(shown, !is_of_step || !text_equal(json_member_text(row, "result"), "FAIL"), WORKS,
+               "ready fails in", what);
+    }
+}
+
 static void compare_outage(const struct shown *shown) {
+    if (has(shown->row, "served") &&
+        concerns_can_tell(shown->facts, ALARM_NOT_READY, shown->service)) {
+        compare_steps(shown);
+    }
     const json_t *suspect = json_object_get(shown->details, "suspect");
     const char *headline = json_member_text(shown->explain, "headline");
     compare_countdown(shown, "explain", json_member_text(shown->explain, "outage"));

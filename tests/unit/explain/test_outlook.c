@@ -41,6 +41,23 @@ TEST(test_status_promises_no_time_for_a_failover_that_ready_fails, SHOWN) {
     expect_null("served_after_outage");
 }
 
+TEST(test_a_countdown_promises_no_time_for_a_failover_that_ready_fails, SHOWN) {
+    struct facts facts;
+    let_east_die(12000);
+    scene_facts(&group, LEADER_PLACE, &facts);
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_RIGHT});
+    keep(document_status(&facts));
+    assert_non_null(strstr(json_string_value(at("summary")), "in 18s, and serves all users in"));
+
+    scene_read_targets(&facts, (struct target_facts){.result = TARGET_FOREIGN});
+    keep(document_status(&facts));
+    assert_non_null(strstr(json_string_value(at("summary")),
+                           "in 18s, but that may fail (not ready: zone Z1). To stop it"));
+    expect_text("services.0.if_active_died", "moves in 18s");
+    expect_text("services.0.next.faults", "zone Z1");
+    expect_null("services.0.served");
+}
+
 /* Only the application is down. The death of the east's node would leave no quorum, but that isn't
  * why the service stays. */
 TEST(test_status_names_the_obstacle_of_the_present_outage, SHOWN) {

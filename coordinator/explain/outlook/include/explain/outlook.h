@@ -87,8 +87,10 @@ struct next {
     uint64_t soonest_ms, latest_ms;
     bool knows_time;
     uint64_t window_ms; /* the shortest time that the whole confirm window can last */
-    /* Whether the move would serve the users, and after how long. In a forecast, it doesn't if
-     * `ready` has found a fault that no gate tests, such as a zone that refuses changes. */
+    /* The rows of `ready` that fail although no gate does, such as a zone that refuses changes.
+     * Noctua begins the move all the same. Only a leader that has read the targets knows them. */
+    char faults[REASON_SIZE];
+    /* Whether a time can be promised after which the move serves the users, and that time. */
     bool serves;
     struct promise served;
 };

@@ -16,7 +16,9 @@ const char *service_state_word(enum service_state state);
 const char *next_action_word(const struct next *next);
 /* "in 20s", "in 20s to 35s", "within 15s", or "once that is confirmed" if the time is unknown. */
 void next_say_when(const struct next *next, char text[CONCERN_TEXT_SIZE]);
-/* "moves to us-west-2 in 20s". The action must not be NEXT_STAYS. */
+/* ", but that may fail (not ready: zone Z1)", or nothing if there are no faults. */
+void next_say_faults(const struct next *next, char text[CONCERN_TEXT_SIZE]);
+/* "moves to us-west-2 in 20s", and the faults. The action must not be NEXT_STAYS. */
 void next_say(const struct state *state, const struct next *next, char text[CONCERN_TEXT_SIZE]);
 
 /* The first obstacle, as OBSTACLE_TABLE has it. All three are NULL if there is no obstacle, and

@@ -36,5 +36,9 @@ struct readiness {
 /* Sums up what `noctuactl ready` would find. A veto is ignored here. Only the leader knows enough
  * to answer this. */
 void readiness_judge(const struct facts *facts, uint32_t service, struct readiness *ret);
+/* For a failover to region `to` that a real outage is about to cause, writes the names of the rows
+ * that fail. The real gates take the place of the rows about the quorum and the gates. */
+void readiness_judge_steps(const struct facts *facts, uint32_t service, uint32_t to,
+                           char ret_faults[REASON_SIZE]);
 
 #endif
