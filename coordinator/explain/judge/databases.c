@@ -9,6 +9,7 @@
 #include "core/move.h"
 #include "core/pending.h"
 #include "explain/group.h"
+#include "explain/shown_text.h"
 #include "explain/past.h"
 #include "explain/strayed.h"
 
@@ -30,14 +31,21 @@ void facts_view_databases(const struct facts *facts, uint32_t service,
     service_databases_read(facts->state, input, service, &set, ret);
 }
 
+/* An obstacle is a program's text, so the HTTP port only says where to read it. */
+static void say_programs_obstacle(const struct facts *facts, uint32_t service, const char *obstacle,
+                                  char text[CONCERN_TEXT_SIZE]) {
+    concern_say(text, facts->for_http ? " %s" : " (%s)",
+                TEXT_OF(facts, service, marked_format("%s", obstacle)));
+}
+
 void database_say_role(const struct facts *facts, uint32_t service, uint32_t database,
                        uint32_t region, const struct database_reading *reading,
                        char text[CONCERN_TEXT_SIZE]) {
     concern_say(text, "%s in %s is %s",
                 facts->state->spec.services[service].databases[database].name,
                 region_name(facts->state, region), database_role_text(reading->role));
-    if (database_has_obstacle(reading) && !facts->for_http) {
-        concern_say(text, " (%s)", reading->obstacle);
+    if (database_has_obstacle(reading)) {
+        say_programs_obstacle(facts, service, reading->obstacle, text);
     }
 }
 
@@ -51,9 +59,7 @@ bool database_say_switchover_obstacle(const struct facts *facts, uint32_t servic
     concern_say(text, "%s in %s allows no switchover",
                 facts->state->spec.services[service].databases[database].name,
                 region_name(facts->state, region));
-    if (!facts->for_http) {
-        concern_say(text, " (%s)", view->regions[region].obstacle);
-    }
+    say_programs_obstacle(facts, service, view->regions[region].obstacle, text);
     return true;
 }
 
