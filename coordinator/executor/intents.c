@@ -149,6 +149,14 @@ static enum error_code compute_desired(const struct zone_view *view,
                : zone_desired(view, execution->to, ret, diff, REASON_SIZE, error);
 }
 
+/* A zone's difference begins with a record's name and type, which the spec has too. The values
+ * after them were read from the zone. */
+static struct marked_text mark_difference(const struct driver_target *target, const char *diff) {
+    const char *type = target->family == FAMILY_ZONE ? strchr(diff, ' ') : NULL;
+    size_t own_length = type == NULL ? 0 : (size_t)(type + 1 - diff) + strcspn(type + 1, " :");
+    return marked_format("%-.*s%s", (int)own_length, diff, diff + own_length);
+}
+
 /* Returns where the target's fence is kept, for use in messages. */
 static const char *target_fence_name(const struct driver_target *target) {
     return target->family == FAMILY_ZONE    ? target->zone.spec.fence_name
@@ -239,7 +247,7 @@ static enum error_code prepare_intent(struct task *task, uint32_t service,
     if (code == ERROR_OK) {
         copy_blob(&fields->before, &reading->state);
         copy_blob(&fields->after, &desired);
-        fields->detail = marked_format("%s", diff);
+        fields->detail = mark_difference(target, diff);
     }
     return code;
 }

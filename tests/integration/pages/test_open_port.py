@@ -6,6 +6,7 @@ import http.client
 import http.server
 import json
 import threading
+import time
 
 import mongod
 import noctua
@@ -156,7 +157,9 @@ def read_events(node, until):
     with contextlib.closing(http.client.HTTPConnection(node.http, timeout=60)) as connection:
         connection.request("GET", "/events", headers={"Last-Event-ID": "1"})
         text = ""
+        end = time.monotonic() + 60  # the stream's own signs of life would keep it open for ever
         for line in connection.getresponse():
+            assert time.monotonic() < end, text
             text += line.decode()
             if all(words in text for words in until):
                 return text
@@ -206,7 +209,7 @@ def test_no_secret_anywhere_and_no_outside_text_on_the_port(tmp_path, world, out
                       "refused (403) [see noctuactl status shop]", "it ended with status 3 [see noctuactl status shop]",
                       "CodeOfTomorrow [see noctuactl status shop]", f"HTTP 400 [see noctuactl {runs['tell']}]")
         for node in group.nodes.values():
-            assert_clean(read_events(node, (refusal, failure)), f"/events of {node.name}", OUTSIDE)
+            assert_clean(read_events(node, (refusal, failure, "nocturnal.com A [see ")), f"/events of {node.name}", OUTSIDE)
         wait_until(lambda: keys_of(group.ask("status")) in [keys_of(n.status()) for n in group.nodes.values()], 30,
                    "/status has the keys of noctuactl status")
         wait_until(lambda: any(OUTSIDE + "route53" in text for text in outside.messages), 30, "a page has the text")
