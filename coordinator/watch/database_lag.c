@@ -27,6 +27,33 @@ void database_history_init(struct database_history *history, uint32_t active, ui
     *history = (struct database_history){.active = active, .source = active, .now_ms = now_ms};
 }
 
+static uint32_t reindex_regions(uint32_t regions, const uint32_t indexes[REGION_MAX]) {
+    uint32_t found = 0;
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        found |= indexes[r] == NONE_INDEX ? 0 : (regions >> r & 1) << indexes[r];
+    }
+    return found;
+}
+
+void database_history_reindex(struct database_history *history,
+                              const uint32_t indexes[REGION_MAX]) {
+    struct database_region regions[REGION_MAX] = {};
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        struct database_region *old = &history->regions[r];
+        if (indexes[r] != NONE_INDEX) {
+            old->answer.followers = reindex_regions(old->answer.followers, indexes);
+            regions[indexes[r]] = *old;
+        }
+    }
+    memcpy(history->regions, regions, sizeof regions);
+    for (uint32_t i = 0; i < DATABASE_MARK_MAX; i++) {
+        history->marks[i].followers = reindex_regions(history->marks[i].followers, indexes);
+    }
+    history->active = indexes[history->active];
+    history->source = indexes[history->source];
+    assert(history->active < REGION_MAX && history->source < REGION_MAX);
+}
+
 void database_history_advance(struct database_history *history, uint32_t active,
                               bool is_source_down, uint64_t now_ms) {
     assert(active < REGION_MAX && now_ms >= history->now_ms);

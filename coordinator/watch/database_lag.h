@@ -42,6 +42,9 @@ struct database_history {
 };
 
 void database_history_init(struct database_history *history, uint32_t active, uint64_t now_ms);
+/* Follows a new spec, in which the region r has the index `indexes[r]`, or NONE_INDEX if it can't
+ * serve any more. The active region and the source must still have an index. */
+void database_history_reindex(struct database_history *history, const uint32_t indexes[REGION_MAX]);
 /* Call this often, and before each of the following two functions. */
 void database_history_advance(struct database_history *history, uint32_t active,
                               bool is_source_down, uint64_t now_ms);

@@ -40,6 +40,7 @@ struct examination {
 struct watched {
     uint64_t id; /* see identify_database */
     uint32_t service, database;
+    char regions[REGION_MAX][NAME_SIZE]; /* by the indexes that the members below use */
     struct database_history history;
     struct reader readers[REGION_MAX];
     struct examination examinations[REGION_MAX];
@@ -251,11 +252,41 @@ static void read_databases(struct poller *poller) {
 static uint64_t identify_database(const struct spec *spec, uint32_t service, uint32_t database) {
     uint64_t id = reach_id_add(REACH_ID_START, spec->services[service].name);
     id = reach_id_add(id, spec->services[service].databases[database].name);
-    id = reach_id_add(id, spec->services[service].databases[database].program);
-    for (uint32_t r = 0; r < spec->region_count; r++) {
-        id = reach_id_add(id, spec_may_serve(spec, service, r) ? spec->regions[r].name : "-");
+    return reach_id_add(id, spec->services[service].databases[database].program);
+}
+
+/* Moves what is known of each region to the region's index in the present spec. A new database
+ * begins with an empty history, and so does one whose source can't serve any more. */
+static void follow_regions(const struct poller *poller, struct watched *watched) {
+    const struct state *state = poller_state(poller);
+    uint32_t indexes[REGION_MAX];
+    struct reader readers[REGION_MAX] = {};
+    struct examination examinations[REGION_MAX] = {};
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        uint32_t index = spec_find_region(&state->spec, watched->regions[r]);
+        bool stays = index != NONE_INDEX && spec_may_serve(&state->spec, watched->service, index);
+        indexes[r] = stays ? index : NONE_INDEX;
+        if (stays) {
+            readers[index] = watched->readers[r];
+            examinations[index] = watched->examinations[r];
+        } else {
+            program_query_destroy(watched->readers[r].query);
+            free(watched->examinations[r].warnings);
+        }
     }
-    return id;
+    memcpy(watched->readers, readers, sizeof readers);
+    memcpy(watched->examinations, examinations, sizeof examinations);
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        (void)TEXT_COPY(watched->regions[r],
+                        r < state->spec.region_count ? state->spec.regions[r].name : "");
+    }
+    struct database_history *history = &watched->history;
+    if (indexes[history->active] != NONE_INDEX && indexes[history->source] != NONE_INDEX) {
+        database_history_reindex(history, indexes);
+    } else {
+        database_history_init(history, state_active_or_home(state, watched->service),
+                              poller_now_ms(poller));
+    }
 }
 
 /* Removes the database with this ID from the `count` old ones and returns it, or makes a new one.
@@ -293,13 +324,10 @@ static void follow_spec(struct poller *poller) {
         for (uint32_t d = 0; d < state->spec.services[s].database_count; d++) {
             uint64_t id = identify_database(&state->spec, s, d);
             struct watched *watched = take_watched(old, old_count, id);
-            if (watched->id != id) {
-                database_history_init(&watched->history, state_active_or_home(state, s),
-                                      poller_now_ms(poller));
-            }
             watched->id = id;
             watched->service = s;
             watched->database = d;
+            follow_regions(poller, watched);
             for (uint32_t r = 0; r < REGION_MAX; r++) {
                 watched->examinations[r].due_ms = 0; /* `confirm` may have changed */
                 write_warnings(watch, watched, r);

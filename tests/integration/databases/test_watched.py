@@ -274,6 +274,9 @@ def test_a_new_leader_knows_the_lag_although_the_source_is_dead(group, world):
     group.wait_for_leader(besides=[leader.name])
     leader.start()
     group.apply_spec(extra=SPEC, cooldown="1s")
+    text = group.ctl("spec", "get").stdout
+    assert "regions:\n" in text
+    group.apply_spec(text.replace("regions:\n", "regions:\n  ap-south-1: {role: witness}\n", 1))  # shifts all indexes
     group.ctl("unveto", "nocturnal")
     group.wait_for_active(WEST, 40)
 

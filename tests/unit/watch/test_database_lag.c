@@ -249,3 +249,23 @@ TEST(test_the_source_follows_a_primary_that_was_handed_over, HISTORY) {
     answer(EAST, ALONE, 100);
     assert_int_equal(history.source, EAST);
 }
+
+TEST(test_a_lag_follows_its_region_through_a_new_spec, HISTORY) {
+    read_round(5, 5);
+    read_round(9, 5);
+    read_round(9, 5);
+    uint64_t lag_ms = lag_of(WEST);
+    assert_true(lag_ms > 0 && lag_ms != UNKNOWN);
+    uint32_t indexes[REGION_MAX];
+    for (uint32_t r = 0; r < REGION_MAX; r++) {
+        indexes[r] = r == EAST ? 2 : r == WEST ? 0 : NONE_INDEX;
+    }
+    database_history_reindex(&history, indexes);
+    active = 2;
+    pass(1000, true);
+    assert_int_equal(lag_of(0), lag_ms);
+    assert_int_equal(database_history_read(&history, 2).followers, 1);
+    assert_int_equal(database_history_read(&history, 1).role, DATABASE_UNREAD);
+    answer(0, STANDBY, 9); /* the marks still list it */
+    assert_int_equal(lag_of(0), 0);
+}
