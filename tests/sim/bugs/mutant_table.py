@@ -64,7 +64,7 @@ MUTANTS |= {
         "status promises a time for a failover that `ready` fails",
         ["the screens agree on whether a failover would work"],
         replace("outlook_judge_forecast", "outlook->readiness.verdict != READINESS_FAILS", "true"),
-        options=("--agreement",),
+        options=("--ready", "--agreement"),
     ),
     "own-countdown": Mutant(
         "an alarm announces a failover that status calls blocked",
