@@ -22,16 +22,42 @@ static bool is_cut_from(const char *shown, const char *whole) {
     return cut != NULL && strncmp(shown, whole, length) == 0;
 }
 
+/* Whether the texts differ only in a quotation, for which `shown` has "..." (shown_quotation). */
+static bool lacks_quotation(const char *shown, const char *whole) {
+    if (shown == NULL || whole == NULL) {
+        return false;
+    }
+    while (*shown != '\0' && *shown == *whole) {
+        shown++, whole++;
+    }
+    if (strncmp(shown, "...", strlen("...")) != 0) {
+        return false;
+    }
+    const char *rest = shown + strlen("...");
+    return strlen(whole) > strlen(rest) && strcmp(whole + strlen(whole) - strlen(rest), rest) == 0;
+}
+
+/* Concerns are alike if their texts are. So two concerns that differ only in what the port
+ * withholds are alike there, and nowhere else. */
+static bool follows_cut_text(const char *key, const json_t *shown, const json_t *whole) {
+    return strcmp(key, "alike") == 0 &&
+           !json_equal(json_object_get(shown, "text"), json_object_get(whole, "text"));
+}
+
 static void compare(struct sim *sim, const char *path, json_t *shown, json_t *whole) {
     char inner[PATH_SIZE];
     const char *key;
     json_t *value;
     if (json_equal(shown, whole) ||
-        is_cut_from(json_string_value(shown), json_string_value(whole))) {
+        is_cut_from(json_string_value(shown), json_string_value(whole)) ||
+        lacks_quotation(json_string_value(shown), json_string_value(whole))) {
         return;
     }
     if (json_object_size(whole) > 0 && json_object_size(shown) == json_object_size(whole)) {
         json_object_foreach(whole, key, value) {
+            if (follows_cut_text(key, shown, whole)) {
+                continue;
+            }
             (void)snprintf(inner, sizeof inner, "%s.%s", path, key);
             compare(sim, inner, json_object_get(shown, key), value);
         }
