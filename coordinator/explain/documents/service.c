@@ -120,7 +120,8 @@ static json_t *suspect_object(const struct facts *facts, const struct outlook *o
     document_set(object, "confirming_ms", document_known(facts_confirming_ms(facts, service)));
     uint64_t confirm_ms = steady_confirm_ms(state, service);
     document_set(object, "confirm_ms", document_number(confirm_ms));
-    document_set(object, "moves_to", document_region(state, outlook_destination(state, outlook)));
+    uint32_t to = outlook->has_outage ? outlook->next.to : outlook_destination(state, outlook);
+    document_set(object, "moves_to", document_region(state, to));
     document_set(object, "moves_at", document_time(moves_at_ms(facts, outlook)));
     document_set(object, "note", document_text(note_word(suspect->note)));
     document_set(object, "rejected", document_bool(suspect->rejected));
