@@ -35,6 +35,7 @@ foreach name : [
   'mongo_view',
   'move',
   'new_spec',
+  'order',
   'own_zone',
   'pace',
   'people',
