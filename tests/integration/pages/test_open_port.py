@@ -209,7 +209,8 @@ def test_no_secret_anywhere_and_no_outside_text_on_the_port(tmp_path, world, out
                       "refused (403) [see noctuactl status shop]", "it ended with status 3 [see noctuactl status shop]",
                       "CodeOfTomorrow [see noctuactl status shop]", f"HTTP 400 [see noctuactl {runs['tell']}]")
         for node in group.nodes.values():
-            assert_clean(read_events(node, (refusal, failure, "nocturnal.com A [see ")), f"/events of {node.name}", OUTSIDE)
+            events = read_events(node, (refusal, failure, "nocturnal.com A [see "))
+            assert_clean(events, f"/events of {node.name}", OUTSIDE)
         wait_until(lambda: keys_of(group.ask("status")) in [keys_of(n.status()) for n in group.nodes.values()], 30,
                    "/status has the keys of noctuactl status")
         wait_until(lambda: any(OUTSIDE + "route53" in text for text in outside.messages), 30, "a page has the text")

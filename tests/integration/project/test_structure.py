@@ -278,7 +278,8 @@ def test_libcurl_still_begins_its_messages_as_the_port_expects():
     """The port withholds a reworded message, and an operator then misses its cause."""
     libraries = subprocess.run(["ldd", noctua.NOCTUAD], capture_output=True, text=True, check=True).stdout
     libcurl = Path(re.search(r"libcurl\S* => (\S+)", libraries)[1]).read_bytes().decode("latin-1")
-    table = re.search(r"curl_beginnings\[\] = \{(.*?)\};", (noctua.ROOT / "coordinator/http/client.c").read_text(), re.S)
+    client = (noctua.ROOT / "coordinator/http/client.c").read_text()
+    table = re.search(r"curl_beginnings\[\] = \{(.*?)\};", client, re.S)
     always, sometimes = (re.findall(r'"(.*)"', part) for part in table[1].split("/* Each version of libcurl"))
     assert len(always) > 5
     for phrase in always:

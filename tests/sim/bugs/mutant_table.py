@@ -82,7 +82,8 @@ MUTANTS |= {
     "own-time": Mutant(
         "an alarm gives people five seconds more for a veto than status",
         ["the screens agree on a failover's time"],
-        replace("concern_describe_outage", "facts->wall_ms + next->soonest_ms", "facts->wall_ms + next->soonest_ms + 5000"),
+        replace("concern_describe_outage", "facts->wall_ms + next->soonest_ms",
+                "facts->wall_ms + next->soonest_ms + 5000"),
         options=("--agreement",),
     ),
     "never-wakes": Mutant(
@@ -446,7 +447,7 @@ MUTANTS |= {
         "a service switches without waiting for capacity",
         ["users come to enough capacity (24)"],
         replace("policy_plan", "before | lease | capacity);", "before | lease);")
-        + returns("waits_for_capacity", "true"),
+        + returns("waits_for_capacity", "true") + returns("awaits_copies", "false"),
         options=("--with", "capacity"),
     ),
     "cold-unprobed": Mutant(
@@ -458,9 +459,8 @@ MUTANTS |= {
     "preparation-stays": Mutant(
         "a switchover that waits for capacity holds up the failover",
         ["a failure is followed by a move (22)"],
-        replace("execution_is_moving",
-                "return others && execution_is_open(execution) && !execution_is_preparing(execution);",
-                "return others && execution_is_open(execution);"),
+        replace("move_holds_failover", "return execution_is_moving",
+                "return execution_is_preparing(&service->execution) || execution_is_moving"),
         options=("--with", "capacity"),
     ),
     "cancel-awaits-copies": Mutant(
