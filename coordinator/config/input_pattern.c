@@ -1,5 +1,6 @@
 #include "config/input_pattern.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <regex.h>
 #include <stdlib.h>
@@ -150,6 +151,7 @@ const char *input_pattern_doubt(const char *pattern) {
         } else if (*at == '[') {
             const char *open = at;
             at = end_of_brackets(open);
+            assert(at != NULL); /* an open bracket is a mistake */
             doubt = doubt_brackets(open, at);
         } else if (strchr("-_/", *at) != NULL && at[1] == '*') {
             doubt = "has a * that only repeats the character before it: write .* for any text";

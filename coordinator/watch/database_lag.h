@@ -20,13 +20,13 @@ struct database_mark {
 
 struct database_region {
     struct database_answer answer; /* the last one */
-    bool has_lag;
     uint64_t lag_ms;
     uint64_t lag_began_ms, lag_live_ms; /* when the lag was read, and that by `live_ms` */
     uint64_t lag_delay_ms;              /* how old the program said that it was then */
     uint64_t reached_ms; /* when the newest mark began that this region has reached, or 0 */
     /* The region's last position as a standby, and since when that is known; 0 if it never was. */
     uint64_t standby_position, standby_since_ms;
+    bool has_lag;      /* `lag_ms` and the three members after it are valid */
     bool has_diverged; /* it stands at a position that the source hadn't reached */
 };
 

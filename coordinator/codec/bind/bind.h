@@ -97,12 +97,12 @@ struct bind_table {
 #define ROW_MARKED_TEXT(type, field)                                                               \
     {.name = #field,                                                                               \
      .kind = BIND_TEXT,                                                                            \
-     .core = offsetof(type, field.whole),                                                          \
+     .core = offsetof(type, field) + offsetof(struct marked_text, whole),                          \
      .size = MARKED_TEXT_SIZE}
 #define ROW_OWN_LENGTH(type, field)                                                                \
     {.name = #field "_own_length",                                                                 \
      .kind = BIND_NUMBER,                                                                          \
-     .core = offsetof(type, field.own_length),                                                     \
+     .core = offsetof(type, field) + offsetof(struct marked_text, own_length),                     \
      .size = sizeof BIND_MEMBER(type, field).own_length,                                           \
      .high = MARKED_TEXT_SIZE - 1}
 #define ROW_OPAQUE(type, field) {BIND_AT(type, field, BIND_OPAQUE)}

@@ -41,7 +41,7 @@
 
 /* concern->next_code is a value of enum later. A countdown adds its destination and its kind to
  * this number. */
-constexpr uint32_t FIRST_COUNTDOWN_CODE = LATER_HELD + 1;
+static constexpr uint32_t FIRST_COUNTDOWN_CODE = LATER_HELD + 1;
 
 static const char *outage_service_name(const struct facts *facts, const struct outage *outage) {
     return facts->state->services[outage->service].name;

@@ -12,7 +12,7 @@
 #include "explain/words.h"
 
 /* If two moves within this time haven't helped, no third one is advised. */
-constexpr uint64_t RESTLESS_MS = 3600000;
+static constexpr uint64_t RESTLESS_MS = 3600000;
 
 /* --- whether a move would help --- */
 

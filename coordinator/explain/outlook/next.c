@@ -12,8 +12,8 @@
 #include "explain/target_readings.h"
 
 /* These gates test whether there is an outage, or only need time or an approval. */
-constexpr uint32_t GATES_OF_EVIDENCE = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) |
-                                       GATE_BIT(GATE_OBSERVERS) | GATE_BIT(GATE_MODE);
+static constexpr uint32_t GATES_OF_EVIDENCE = GATE_BIT(GATE_VERDICT) | GATE_BIT(GATE_CONFIRMED) |
+                                              GATE_BIT(GATE_OBSERVERS) | GATE_BIT(GATE_MODE);
 
 static void add_obstacle_if(struct next *next, enum obstacle obstacle, bool applies) {
     next->obstacles |= (uint32_t)applies << obstacle;

@@ -78,10 +78,10 @@ struct receiver_trouble {
 /* The result of sending one message to one receiver. The message was either a test, or was sent by
  * a step of a runbook. */
 struct receiver_answer {
-    char receiver[NAME_SIZE];
-    struct marked_text words;
     const char *kind;
+    struct marked_text words;
     bool is_good;
+    char receiver[NAME_SIZE];
 };
 
 /* The answers to one node's test alarm: PagerDuty's, the webhook's, and an unusable secret. */
