@@ -11,6 +11,7 @@
 #define ENDED "only some moves are ended (38)"
 #define EVIDENCE "a turn away from the users has evidence (38)"
 #define REPORT_US (3 * SIM_SECOND) /* the age of a majority's clocks in a group that works well */
+#define LATE_DEATH_MS 10000        /* more than the clocks of a majority may differ */
 
 /* --- votes --- */
 
@@ -46,6 +47,32 @@ static bool is_voted(const struct state *state, uint32_t s, uint32_t region, opi
     return votes * 2 > regions;
 }
 
+/* A region becomes dead when it has been voted down for `confirm`: not before, and soon after. */
+static void judge_death(struct sim *sim, const struct state *state, uint32_t s, uint32_t region) {
+    struct judged_service *kept = &sim->judged->services[s];
+    enum standing standing = standing_by_votes(state, s, region);
+    if (standing == STANDING_DEAD && !kept->stood_dead[region] &&
+        kept->voted_down_us[region] != NEVER_ANSWERED) {
+        judge_is_dead(sim, state, s, region, "a standing has become `dead`");
+    }
+    kept->stood_dead[region] = standing == STANDING_DEAD;
+    if (standing != STANDING_FAILING) {
+        kept->failing_ms[region] = 0;
+        return;
+    }
+    if (kept->failing_ms[region] == 0 && state->tick_index == state->applied_index) {
+        kept->failing_ms[region] = state->time_ms;
+    }
+    uint64_t down_ms =
+        kept->failing_ms[region] == 0 ? 0 : state->time_ms - kept->failing_ms[region];
+    bool is_late = down_ms > state->spec.services[s].policy.confirm_ms + LATE_DEATH_MS &&
+                   sim->counts[SIM_CLOCK_JUMP] == 0 && state->tick_index == state->applied_index;
+    if (is_late && !sim->options.without_standings) {
+        sim_broken(sim, STANDINGS, "svc%u: %s has been failing for %.0f s, and isn't dead", s + 1,
+                   world_regions[region], (double)down_ms / 1e3);
+    }
+}
+
 void judge_note_standings(struct sim *sim, const struct state *state, uint32_t s) {
     const struct execution *execution = &state->services[s].execution;
     uint64_t *since_us = sim->judged->services[s].voted_down_us;
@@ -73,6 +100,7 @@ void judge_note_standings(struct sim *sim, const struct state *state, uint32_t s
                        s + 1, world_regions[r]);
         }
         *stood_down = stands_down;
+        judge_death(sim, state, s, r);
     }
 }
 

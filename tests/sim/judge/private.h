@@ -212,6 +212,10 @@ struct judged_service {
     struct judged_move move;
     struct judged_early_raise early_raise;
     uint64_t voted_down_us[WORLD_SERVING_MAX]; /* first since it was voted alive; 0: it wasn't */
+    /* By Noctua's own standing: the committed time of the first TICK at which the region was
+     * failing, or 0, and whether the region is dead. */
+    uint64_t failing_ms[WORLD_SERVING_MAX];
+    bool stood_dead[WORLD_SERVING_MAX];
     bool stood_down[WORLD_SERVING_MAX]; /* by Noctua's own standing, after the last command */
     bool has_open_request;              /* for records or the latch, likewise */
     struct active_since {

@@ -79,6 +79,10 @@ static void begin_service(struct sim *sim, const struct state *state, uint32_t s
     kept->early_raise = (struct judged_early_raise){.regions = service->raised_early};
     memset(kept->voted_down_us, 0, sizeof kept->voted_down_us);
     memset(kept->stood_down, 0, sizeof kept->stood_down);
+    memset(kept->failing_ms, 0, sizeof kept->failing_ms);
+    for (uint32_t r = 0; r < WORLD_SERVING_MAX; r++) {
+        kept->stood_dead[r] = true; /* the lost group may have seen the region die */
+    }
     kept->move = (struct judged_move){.users = service->active, .active = service->active};
     take_pace(&kept->pace, service);
     memset(sim->judged->slots_ms[s], 0, sizeof sim->judged->slots_ms[s]);
