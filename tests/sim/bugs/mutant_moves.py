@@ -35,7 +35,7 @@ STANDINGS = {
     ),
     "never-dead": Mutant(
         "a region that stays down is failing for ever",
-        IDLE,
+        [*IDLE, VOTES],
         replace("standing_by_votes", "s->down_ms[region] == DOWN_FOR_LONG ? STANDING_DEAD : STANDING_FAILING;",
                 "STANDING_FAILING;"),
         options=("--with", "setbacks,cold,errors,before-switch,lease,third-region"),

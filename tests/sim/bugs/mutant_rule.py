@@ -115,6 +115,7 @@ RULE_MUTANTS = {
     "leaves-for-errors": clause(
         "a region that answers is left for one with as many errors",
         without("errors"),
+        features="errors,lease",
     ),
     "rates-wobble": clause(
         "a cut-over is given up as soon as the destination's rate of errors is a little higher",
@@ -167,6 +168,7 @@ RULE_MUTANTS = {
     "cuts-over-unread": clause(
         "a cut-over begins without a current reading",
         without("awaits_readings"),
+        features="errors,lease,steer-config",
     ),
     "switches-unseen-runbook": clause(
         "the switch doesn't wait until the rule has seen how the runbook ended",
@@ -184,7 +186,7 @@ RULE_MUTANTS = {
     "few-probes-dip": clause(
         "users are paused as soon as a cold standby's first error rates dip below the usual limit",
         replace("may_be_as_sick", "? NEWLY_BETTER_FACTOR :", "? ERRORS_BETTER_FACTOR :"),
-        features="databases",
+        features="errors,cold,lease",
     ),
     "few-probes-overdue": clause(
         "users are paused for a cold standby with as many errors as soon as `ready_within` is over",
