@@ -168,7 +168,6 @@ RULE_MUTANTS = {
     "cuts-over-unread": clause(
         "a cut-over begins without a current reading",
         without("awaits_readings"),
-        features="errors,lease,steer-config",
     ),
     "switches-unseen-runbook": clause(
         "the switch doesn't wait until the rule has seen how the runbook ended",
@@ -186,7 +185,7 @@ RULE_MUTANTS = {
     "few-probes-dip": clause(
         "users are paused as soon as a cold standby's first error rates dip below the usual limit",
         replace("may_be_as_sick", "? NEWLY_BETTER_FACTOR :", "? ERRORS_BETTER_FACTOR :"),
-        features="errors,cold,lease",
+        features="databases",
     ),
     "few-probes-overdue": clause(
         "users are paused for a cold standby with as many errors as soon as `ready_within` is over",
