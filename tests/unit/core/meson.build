@@ -34,6 +34,7 @@ foreach name : [
   'mongo_steer',
   'mongo_view',
   'move',
+  'needs_primary',
   'new_spec',
   'order',
   'own_zone',
