@@ -456,6 +456,7 @@ int main(int argc, char **argv) {
             break;
         case 'g':
             options.staging = staging_named(optarg);
+            options.of_night = options.of_night || night_is_staged(options.staging);
             break;
         case 'b':
             batch_size = number(optarg);

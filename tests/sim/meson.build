@@ -77,6 +77,7 @@ sim_sources = files(
   'nights/night.c',
   'nights/night_events.c',
   'nights/night_runbook.c',
+  'nights/night_scenes.c',
   'nights/random_rule.c',
   'nights/score.c',
   'nights/score_claims.c',

@@ -200,6 +200,13 @@ void sim_count(struct sim *sim, enum sim_fault fault);
     X(SLOW_STANDBY, "slow-standby")                                                                \
     X(LONG_LEASE, "long-lease")                                                                    \
     X(STUCK_RECORDS, "stuck-records")                                                              \
+    X(STOPS, "stops")                                                                              \
+    X(ELECTIONS, "elections")                                                                      \
+    X(CLOSING_GATE, "closing-gate")                                                                \
+    X(BLINKING_STANDBY, "blinking-standby")                                                        \
+    X(UNREAD_ZONE, "unread-zone")                                                                  \
+    X(SICK_STANDBY, "sick-standby")                                                                \
+    X(LATCH_ONLY, "latch-only")                                                                    \
     X(DAMAGED_STATES, "damaged-states")                                                            \
     X(LAGGARDS, "laggards")                                                                        \
     X(EDITED_RECORDS, "edited-records")

@@ -63,7 +63,8 @@ static uint32_t find_allowed(const struct sim_options *options) {
     uint32_t capacity = WITH(CAPACITY) | WITH(COLD) | WITH(WARM);
     uint32_t set = WITH(SET) | WITH(STEER_CONFIG) | WITH(STEADY_WRITES);
     uint32_t sizes = WITH(TWO_SERVICES) | WITH(TWO_ZONES) | WITH(FIVE_NODES);
-    if (options->month || options->story != STORY_NONE || staging_is_mix(options->staging)) {
+    if (options->month || options->story != STORY_NONE || staging_is_mix(options->staging) ||
+        night_is_staged(options->staging)) {
         return 0;
     }
     if (options->of_night) {
@@ -86,7 +87,8 @@ void features_draw(struct sim *sim) {
     allowed &= options->has_old_features ? WITH(DATABASES) - 1 : UINT32_MAX;
     struct chance chance;
     chance_seed(&chance, options->seed ^ SALT);
-    sim->features = features_complete(options->with | (options->of_set ? WITH(SET) : 0) |
+    sim->features = features_complete(options->with | night_scene_features(options->staging) |
+                                      (options->of_set ? WITH(SET) : 0) |
                                       (options->month ? WITH(RUNBOOKS) : 0) |
                                       (options->staging == STAGING_OLD_RECORDS ? WITH(REPAIR) : 0));
     for (int i = 0; i < WITH_COUNT; i++) {

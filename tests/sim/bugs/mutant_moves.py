@@ -106,10 +106,10 @@ HOLDS = {
 DEAD_DESTINATION = {
     "never-gives-way": Mutant(
         "a move whose records wait for a dead region holds up the next failover",
-        IDLE,
+        ["worse-than-nothing", "stranded"],
         replace("gives_way_to_failover", "return execution->phase == EXECUTION_RUNNING && move_follows_standings",
                 "return false && move_follows_standings"),
-        options=("--with", "setbacks,latch"),
+        options=("--staged", "latch-only"),
     ),
     "gives-way-without-debts": Mutant(
         "a move that gives way leaves no debt for what it has sent",

@@ -56,7 +56,7 @@ RULE_MUTANTS = {
         "a destination stays a candidate when a gate closes",
         [change for name in ("maintenance", "not_prepared", "no_database", "lag", "promotion_failed")
          for change in in_row(name, ", ([^,]+),", r", (\1) && !is_destination(is, r),")],
-        features="third-region,steer-config",
+        options=("--staged", "closing-gate"),
     ),
     "unsteady-candidate": clause(
         "a region that has only just returned is a candidate",
@@ -168,6 +168,7 @@ RULE_MUTANTS = {
     "cuts-over-unread": clause(
         "a cut-over begins without a current reading",
         without("awaits_readings"),
+        options=("--staged", "unread-zone"),
     ),
     "switches-unseen-runbook": clause(
         "the switch doesn't wait until the rule has seen how the runbook ended",
@@ -185,7 +186,7 @@ RULE_MUTANTS = {
     "few-probes-dip": clause(
         "users are paused as soon as a cold standby's first error rates dip below the usual limit",
         replace("may_be_as_sick", "? NEWLY_BETTER_FACTOR :", "? ERRORS_BETTER_FACTOR :"),
-        features="databases",
+        options=("--staged", "sick-standby"),
     ),
     "few-probes-overdue": clause(
         "users are paused for a cold standby with as many errors as soon as `ready_within` is over",
@@ -251,6 +252,7 @@ RULE_MUTANTS = {
     "no-patience": clause(
         "a move is replaced as soon as the answer differs",
         in_row("destination_returned", "LONG_CONFIRM", "AT_ONCE") + in_row("usual", "CONFIRM", "AT_ONCE"),
+        options=("--staged", "blinking-standby"),
     ),
     "no-patience-with-recovery": clause(
         "a destination that has just returned gets no extra time",

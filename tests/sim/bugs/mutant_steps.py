@@ -106,8 +106,11 @@ STEP_MUTANTS = {
         "the inspector looks at a state that is gone",
         ["ended by a signal"],
         replace("on_target_read", "if (!poller_end_request(&inspector->poller))",
-                "if (!poller_end_request(&inspector->poller) && inspector->poller.options.every_ms == 0)"),
-        options=("--wild",),
+                "if (!poller_end_request(&inspector->poller) && inspector->poller.options.every_ms == 0)")
+        # A node that stops no longer leads, so its answers don't count. That alone keeps it from the state.
+        + replace("on_target_read", "is_of_target && is_to_be_read(&state->services[s])",
+                  "is_to_be_read(&state->services[s]) && is_of_target"),
+        options=("--staged", "stops"),
     ),
     "dead-cluster-awaited": Mutant(
         "a failover waits for a cluster that is silent or refuses",

@@ -264,7 +264,7 @@ MUTANTS |= {
         "a probe that failed before the election, or while its node was silent, is evidence",
         ["verdict (5)"],
         replace("failure_stands", "opinion->last_start_index >= observer->rejoined_index &&", ""),
-        options=("--staged", "decisions", "--with", "paces"),
+        options=("--staged", "elections", "--with", "paces"),
     ),
     "failure-from-own-outage": Mutant(
         "a probe that failed while its node didn't reach its control hosts is evidence afterwards",

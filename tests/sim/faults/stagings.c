@@ -23,7 +23,7 @@ bool staging_is_of_set(const struct sim *sim) {
     enum sim_staging staging = sim->options.staging;
     return staging != STAGING_NONE && staging != STAGING_SNAPSHOTS &&
            staging != STAGING_RESTARTS_ALONE && staging != STAGING_OLD_RECORDS &&
-           !staging_is_mix(staging);
+           !staging_is_mix(staging) && !night_is_staged(staging);
 }
 
 static bool loses_majority(const struct sim *sim) {

@@ -134,7 +134,9 @@ void http_client_close(struct http_client *http, void (*on_closed)(void *context
     http->closing = true;
     http->closed = on_closed;
     http->closed_context = context;
-    sim_at_node(http->node, sim_now(http->node->sim), on_closing, http, false);
+    /* No module may count on the order in which the others close. */
+    uint64_t delay_us = http->node->sim->options.staging == STAGING_STOPS ? SIM_SECOND : 0;
+    sim_at_node(http->node, sim_now(http->node->sim) + delay_us, on_closing, http, false);
 }
 
 /* --- aws/http.h: nothing is signed --- */

@@ -52,6 +52,12 @@ void night_draw(struct sim *sim) {
     static const uint32_t readies_ms[] = {1000, 8000, 25000};
     struct sim_night *night = &sim->night;
     chance_seed(&night->chance, sim->options.seed ^ SALT);
+    night->run_to = NIGHT_HOME;
+    if (night_is_staged(sim->options.staging)) {
+        draw_settings(sim);
+        night_stage(sim);
+        return;
+    }
     draw_features(sim);
     draw_settings(sim);
     bool has_runbook = world_with(sim, WITH_BEFORE_SWITCH);
@@ -68,7 +74,6 @@ void night_draw(struct sim *sim) {
     night->needs_old = draws(sim, 25) && has_runbook;
     uint32_t restart_s = draws(sim, 40) ? 2 : 2 * (uint32_t)sim->confirm_ms / 1000 + 4;
     night->restart_s = draws(sim, 30) && has_runbook ? restart_s : 0;
-    night->run_to = NIGHT_HOME;
     night_draw_events(sim);
 }
 

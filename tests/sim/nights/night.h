@@ -3,6 +3,7 @@
  *
  *   night.c          what the service is like, and the course of a night
  *   night_events.c   what happens
+ *   night_scenes.c   the staged nights
  *   night_runbook.c  what the programs of `before_switch` do
  */
 #ifndef SIM_NIGHT_H
@@ -14,6 +15,7 @@
 #define NIGHT_HOME 0
 #define NIGHT_EVENT_MAX 10
 #define NIGHT_ERRORS_WINDOW_S 40
+#define NIGHT_SICK_LEAST_PERCENT 25
 #define NIGHT_DEEP_CHECK 2 /* in world_checks */
 
 /* A region has one trouble at a time. */
@@ -56,6 +58,7 @@ enum night_event_kind {
     NIGHT_SWITCHOVER,
     NIGHT_MAINTENANCE,
     NIGHT_WRONG_CHECK,
+    NIGHT_NEW_LEADER, /* only in staged nights */
 };
 
 enum night_wrong_check { CHECKS_RIGHT, CHECK_WRONG_AT_HOME, CHECK_WRONG_EVERYWHERE };
@@ -143,6 +146,13 @@ void night_befall(struct sim *sim, const struct night_event *event);
 void night_heed_pages(struct sim *sim);
 /* A change of records is on its way. Returns whether it is late. */
 bool night_delays_change(struct sim *sim);
+
+/* --- night_scenes.c --- */
+
+bool night_is_staged(enum sim_staging staging);
+uint32_t night_scene_features(enum sim_staging staging);
+/* Takes the place of the draws for the service and its events. */
+void night_stage(struct sim *sim);
 
 /* --- tries.c --- */
 

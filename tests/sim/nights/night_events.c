@@ -202,7 +202,7 @@ static void change_health(struct sim *sim, const struct night_event *event) {
     enum night_health before = region->health;
     region->health = (enum night_health)event->value;
     region->since_us = sim->now_us;
-    region->failing_percent = 25 + event->variant % 16;
+    region->failing_percent = NIGHT_SICK_LEAST_PERCENT + event->variant % 16;
     region->up_s = flaps[event->variant % ARRAY_LENGTH(flaps)].up_s;
     region->down_s = flaps[event->variant % ARRAY_LENGTH(flaps)].down_s;
     tell_health(sim, event->region);
@@ -278,6 +278,13 @@ static void let_people_act(struct sim *sim, const struct night_event *event) {
     }
 }
 
+static void change_leader(struct sim *sim) {
+    const struct sim_node *leader = people_leader(sim);
+    if (leader != NULL) {
+        people_transfer_to(&sim->nodes[(leader->place + 1) % sim->member_count]);
+    }
+}
+
 void night_befall(struct sim *sim, const struct night_event *event) {
     switch (event->kind) {
     case NIGHT_HEALTH:
@@ -298,6 +305,9 @@ void night_befall(struct sim *sim, const struct night_event *event) {
         break;
     case NIGHT_WRONG_CHECK:
         change_checks(sim, (enum night_wrong_check)event->value);
+        break;
+    case NIGHT_NEW_LEADER:
+        change_leader(sim);
         break;
     case NIGHT_SWITCHOVER:
     case NIGHT_MAINTENANCE:

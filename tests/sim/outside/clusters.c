@@ -140,6 +140,9 @@ struct sim_clusters *clusters_create(struct sim *sim) {
     clusters->replicas = chance_below(&chance, 2) == 0 ? 0 : COPIES_ACTIVE;
     clusters->enough_percent = chance_below(&chance, 2) == 0 ? 100 : 50;
     clusters->ready_within_ms = withins_ms[chance_below(&chance, ARRAY_LENGTH(withins_ms))];
+    if (night_is_staged(sim->options.staging)) {
+        clusters->ready_within_ms = withins_ms[ARRAY_LENGTH(withins_ms) - 1];
+    }
     clusters->fault_every_us = chance_between(&chance, 5, 60) * SIM_SECOND;
     clusters->people_every_us = chance_between(&chance, 5, 40) * SIM_SECOND;
     clusters->per_million =
