@@ -1,6 +1,5 @@
-/* Staged nights. Each has fixed features and events, which the table of weights brings together in
- * fewer than one night of a thousand. The seed still chooses `confirm`, the leader and the course.
- */
+/* Staged nights. Each has fixed features and events, which the table of weights brings together too
+ * seldom for the mutants. The seed still chooses `confirm`, the leader and the course. */
 #include "base/text.h"
 #include "world.h"
 
